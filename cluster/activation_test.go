@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster/identitylookup/disthash"
 	"github.com/asynkron/protoactor-go/remote"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/chain"
 )
 
@@ -42,7 +43,7 @@ func TestNoMessageFollowsAStartThatHasOutlastedTheLease(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var late []string
-			held, seen := newLease(1, now()+time.Hour), 0
+			held, seen := newLease(1, clock.Now()+time.Hour), 0
 			grain, stopped := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
 				message := fmt.Sprintf("%T", ctx.Message())
 				if !held.isValid() {
@@ -67,7 +68,7 @@ func TestNoMessageFollowsAStartThatHasOutlastedTheLease(t *testing.T) {
 
 func TestNoMessageStartsInACopyThatHasLostItsShard(t *testing.T) {
 	t.Parallel()
-	held := newLease(1, now()+time.Hour)
+	held := newLease(1, clock.Now()+time.Hour)
 	grain, stopped := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Message() == "late" {
 			t.Error("a message has started")
@@ -81,7 +82,7 @@ func TestNoMessageStartsInACopyThatHasLostItsShard(t *testing.T) {
 func TestWatchersSeeTheEndOfAGrainThatPanicsInItsStop(t *testing.T) {
 	t.Parallel()
 	for _, fatal := range []string{"*actor.Stopping", "*actor.Stopped"} {
-		held := newLease(1, now()+time.Hour)
+		held := newLease(1, clock.Now()+time.Hour)
 		grain, _ := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
 			if fmt.Sprintf("%T", ctx.Message()) == fatal {
 				panic(fatal)
@@ -104,7 +105,7 @@ func TestARouterIsNoGrain(t *testing.T) {
 			}
 			return actor.DefaultSpawner(system, id, actor.PropsFromFunc(doNothing), parent)
 		}
-		grain, stopped := activate(t, newLease(1, now()+time.Hour),
+		grain, stopped := activate(t, newLease(1, clock.Now()+time.Hour),
 			actor.PropsFromFunc(doNothing, actor.WithSpawnFunc(spawn)))
 		if grain.pid != nil {
 			t.Fatalf("%d routees: got the grain %v, want none", routees, grain.pid)

@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/chain"
 )
 
@@ -27,7 +28,7 @@ type activatorConfig struct {
 	// onCount is called with each new number of activations, under the activator's lock.
 	onCount func(activations int)
 	// onSpawn is called after the spawn of a grain, with the start of its activation.
-	onSpawn func(kind string, began instant)
+	onSpawn func(kind string, began clock.Instant)
 	// onMove is called after the release of a shard.
 	onMove func(kind string, took time.Duration)
 }
@@ -55,7 +56,7 @@ type activator struct {
 	// stopped.
 	queued, draining, lost []*ownedShard
 	// lastProgress is the last instant at which a move began, or a moving grain stopped.
-	lastProgress instant
+	lastProgress clock.Instant
 	// active counts the activations, including those in lost shards.
 	active   int
 	failures failures
@@ -82,7 +83,7 @@ func (act *activator) SendUserMessage(_ *actor.PID, message any) {
 	grain, cause := act.find(request)
 	switch {
 	case grain == nil:
-		act.lastRejection.Store(int64(now()))
+		act.lastRejection.Store(int64(clock.Now()))
 		if !isRequest(request) && act.router.zone != "" {
 			request = &actor.MessageEnvelope{Sender: request.Sender}
 			request.SetHeader(zoneHeader, act.router.zone)
@@ -199,7 +200,7 @@ func (act *activator) announce(event *cluster.ActivationTerminated) {
 // run moves shards, and keeps singletons active. isCutOff reports whether remoting has stopped
 // reaching this process.
 func (act *activator) run(ctx context.Context, g *group, isCutOff func() bool) {
-	for wait(ctx, tick, act.changed) {
+	for clock.Wait(ctx, clock.Tick, act.changed) {
 		// If a release has failed, do not begin to move another batch of shards: they could not be
 		// released either.
 		if act.release(ctx, g) == nil && act.isBatchDue() {
@@ -250,7 +251,7 @@ func (act *activator) countGrains() int {
 
 // sinceRejection returns the time since the activator last rejected a message.
 func (act *activator) sinceRejection() time.Duration {
-	return now() - instant(act.lastRejection.Load())
+	return clock.Now() - clock.Instant(act.lastRejection.Load())
 }
 
 // userMessagesOnly implements the methods of [actor.Process] that an activator does not need. They

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // A checkup summarizes the stuck and the failing grains of this process, by kind.
@@ -42,7 +44,7 @@ func (act *activator) check() checkup {
 			continue
 		}
 		if a := s.grains[id.identity]; a == nil ||
-			a.cause() == "" && !a.hasServed.Load() && now()-a.began < time.Second {
+			a.cause() == "" && !a.hasServed.Load() && clock.Now()-a.began < time.Second {
 			addAilment(c.failing, id, last.cause)
 		}
 	}
@@ -56,7 +58,7 @@ func (act *activator) check() checkup {
 func (act *activator) checkShard(s *ownedShard, c checkup) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
-	at := now()
+	at := clock.Now()
 	for identity, a := range s.grains {
 		id := grainID{s.id.Kind, identity}
 		if age := a.turnAge(at); age > act.drainTimeout {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // Shards move in batches, and keep serving their grains until their batch begins. If all grains
@@ -32,7 +34,8 @@ func (act *activator) isBatchDue() bool {
 			left += 1 + len(s.grains)
 		}
 	}
-	return len(act.queued) > 0 && (left <= batchSize/4 || now()-act.lastProgress >= batchPatience)
+	return len(act.queued) > 0 && (left <= batchSize/4 ||
+		clock.Now()-act.lastProgress >= batchPatience)
 }
 
 func (act *activator) beginBatch() {
@@ -64,7 +67,7 @@ func (act *activator) drain(s *ownedShard) {
 	if s.move.hasBegun() {
 		return
 	}
-	s.move = move{began: now(), timeout: act.drainTimeout}
+	s.move = move{began: clock.Now(), timeout: act.drainTimeout}
 	act.draining = append(act.draining, s)
 	for _, grain := range s.grains {
 		grain.drain(s.move)
@@ -79,7 +82,7 @@ func (act *activator) onProgress(s *ownedShard) {
 	if !s.move.hasBegun() {
 		return
 	}
-	if act.lastProgress = now(); len(s.grains) == 0 {
+	if act.lastProgress = clock.Now(); len(s.grains) == 0 {
 		s.isSealed = true
 		act.wake()
 	}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 func TestAReleasedShardDoesNotReturn(t *testing.T) {
@@ -14,7 +16,7 @@ func TestAReleasedShardDoesNotReturn(t *testing.T) {
 		granted, _ := apply(s, command{Op: opJoin, Applicant: a})
 		return granted
 	}
-	held := newLease(join("first", 1), now()+time.Hour)
+	held := newLease(join("first", 1), clock.Now()+time.Hour)
 	act := &activator{
 		activatorConfig: activatorConfig{drainTimeout: 10 * time.Second},
 		state:           &state{}, shards: map[shardID]*ownedShard{},

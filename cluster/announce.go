@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/copies"
 )
 
@@ -41,7 +42,7 @@ func (a *announcer) announceTo(ctx context.Context, address string) {
 		a.address = address
 		ctx, a.cancel = context.WithCancel(ctx)
 		a.running.Go(func() {
-			for a.announce(ctx, address) != nil && wait(ctx, announcePause, nil) {
+			for a.announce(ctx, address) != nil && clock.Wait(ctx, announcePause, nil) {
 			}
 		})
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
@@ -82,11 +83,11 @@ type chooser struct {
 	// knows a leader. rivalSince: a member of a different founding answers. yieldedSince: the process
 	// has ended its lease in favor of that founding. strandedSince: the member waits for a leader in
 	// vain.
-	ledSince, rivalSince, yieldedSince, strandedSince instant
+	ledSince, rivalSince, yieldedSince, strandedSince clock.Instant
 	// superior is the group ID of a founding that has taken precedence over this one, or zero.
 	// Leases of that founding may last until yieldsUntil.
 	superior    uint64
-	yieldsUntil instant
+	yieldsUntil clock.Instant
 }
 
 // newChooser returns a chooser. The caller must call [chooser.run], which releases its resources.
@@ -106,7 +107,7 @@ func (c *chooser) run(ctx context.Context) (join string, isObsolete bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	isIdle := make(chan struct{}, 1) // a slow membership change must not delay the rounds
-	for isRunning := true; isRunning; isRunning = wait(ctx, c.pause(), nil) {
+	for isRunning := true; isRunning; isRunning = clock.Wait(ctx, c.pause(), nil) {
 		a, err := c.askContacts(ctx)
 		if err != nil || c.isLeaving() {
 			continue
@@ -141,7 +142,7 @@ func (c *chooser) run(ctx context.Context) (join string, isObsolete bool) {
 // pause returns the time until the next round. It is shortened so that a round begins as soon as
 // the process may ask for its lease.
 func (c *chooser) pause() time.Duration {
-	if left := c.ledSince + c.timeout - now(); c.ledSince != 0 && left > 0 {
+	if left := c.ledSince + c.timeout - clock.Now(); c.ledSince != 0 && left > 0 {
 		return min(left, roundPause)
 	}
 	return roundPause

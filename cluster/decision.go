@@ -7,6 +7,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
@@ -32,11 +33,11 @@ type decision struct {
 
 // since returns the instant since which a condition has held, or zero if it does not hold. former
 // is the previous result.
-func since(former instant, holds bool) instant {
+func since(former clock.Instant, holds bool) clock.Instant {
 	if !holds {
 		return 0
 	}
-	return cmp.Or(former, now())
+	return cmp.Or(former, clock.Now())
 }
 
 func (c *chooser) decide(a answers) decision {
@@ -48,18 +49,19 @@ func (c *chooser) decide(a answers) decision {
 	c.yieldedSince = 0
 	due, patience := c.strand(a)
 	if c.strandedSince = since(c.strandedSince, patience > 0); patience > 0 {
-		if now()-c.strandedSince < patience {
+		if clock.Now()-c.strandedSince < patience {
 			return decision{}
 		}
 		return due
 	}
 	d := decision{
-		allowsLease: c.ledSince != 0 && now()-c.ledSince >= c.timeout && now() >= c.yieldsUntil,
-		isLeader:    a.own.Role == raft.Status_LEADER,
+		allowsLease: c.ledSince != 0 && clock.Now()-c.ledSince >= c.timeout &&
+			clock.Now() >= c.yieldsUntil,
+		isLeader: a.own.Role == raft.Status_LEADER,
 	}
 	if rival >= 0 {
 		// The rival may have lost its quorum just now, so wait until its leases have expired.
-		d.allowsLease = d.allowsLease && now()-c.rivalSince > c.leaseDuration
+		d.allowsLease = d.allowsLease && clock.Now()-c.rivalSince > c.leaseDuration
 		d.problem = fmt.Sprintf("a process of another cluster of this name runs at %s: unless it "+
 			"joins this one by itself, start it with a new directory, and keep the old one, "+
 			"which may have durable grains or values", a.all[rival].Address)
@@ -91,12 +93,13 @@ func (c *chooser) precedentIn(a answers) *raft.Status {
 func (c *chooser) yield(a answers, precedent *raft.Status) decision {
 	if held := c.newestLease(); held.isValid() {
 		held.end()
-		c.yieldedSince = now()
+		c.yieldedSince = clock.Now()
 	}
-	c.yieldsUntil = now() + c.leaseDuration
-	isReporting := c.yieldedSince != 0 && now()-c.yieldedSince < conflictTime && hasLeader(a.own)
+	c.yieldsUntil = clock.Now() + c.leaseDuration
+	isReporting := c.yieldedSince != 0 && clock.Now()-c.yieldedSince < conflictTime &&
+		hasLeader(a.own)
 	// Wait for an election in progress: with a leader, this founding might take precedence.
-	isElecting := !hasLeader(a.own) && now()-c.rivalSince < c.patience()
+	isElecting := !hasLeader(a.own) && clock.Now()-c.rivalSince < c.patience()
 	return decision{
 		problem: fmt.Sprintf("another cluster of this name runs at %s, among the founders or in "+
 			"Join: this process runs no grains, and is about to join it", precedent.Address),

@@ -20,6 +20,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/wire"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
@@ -160,7 +161,7 @@ func (a *audit) startCallers() (stop func()) {
 	var callers sync.WaitGroup
 	for k := range auditedAccounts {
 		callers.Go(func() {
-			for last := ""; wait(ctx, rand.N(600*time.Millisecond), nil); {
+			for last := ""; clock.Wait(ctx, rand.N(600*time.Millisecond), nil); {
 				read, err := a.caller.call(fmt.Sprint(k), "", a.timeout())
 				if err != nil && a.isCalm {
 					a.report("a read fails: %v", err)

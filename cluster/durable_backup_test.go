@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
 )
@@ -143,7 +144,7 @@ func (a *audit) startBusyTransfers() (stop func()) {
 	var callers sync.WaitGroup
 	for k := range auditedAccounts {
 		callers.Go(func() {
-			for wait(ctx, rand.N(100*time.Millisecond), nil) {
+			for clock.Wait(ctx, rand.N(100*time.Millisecond), nil) {
 				_, _ = a.transfer(k) // it records the outcome
 			}
 		})

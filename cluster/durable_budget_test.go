@@ -19,6 +19,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/harness/sampletest"
 )
 
@@ -257,7 +258,7 @@ func (r *trial) edit() {
 
 // readAndDelete makes the calls that must never be refused.
 func (r *trial) readAndDelete(ctx context.Context) {
-	for k := 0; k < doomed && wait(ctx, time.Duration(k+1)*2*time.Second, nil); k++ {
+	for k := 0; k < doomed && clock.Wait(ctx, time.Duration(k+1)*2*time.Second, nil); k++ {
 		r.mustAccept(fmt.Sprint("document-", k%documents), "read", 0)
 		r.mustAccept(fmt.Sprint("doomed-", k), "delete", 0)
 	}
@@ -278,7 +279,7 @@ func (r *trial) sufferOutage() {
 }
 
 func (r *trial) watchMemory(ctx context.Context) {
-	for wait(ctx, 20*time.Millisecond, nil) {
+	for clock.Wait(ctx, 20*time.Millisecond, nil) {
 		r.mu.Lock()
 		for _, n := range r.running() {
 			stored, _ := n.provider.durable.Stored()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/copies"
 )
 
@@ -63,7 +64,7 @@ func TestCopiesFollowJoinsAndLeavesWithoutAFailedCall(t *testing.T) {
 		client, calls, stop, stopped := e.client(), 0, make(chan struct{}), make(chan struct{})
 		go func() {
 			defer close(stopped)
-			for ; wait(e.Context(), 100*time.Millisecond, stop) && !isClosed(stop); calls++ {
+			for ; clock.Wait(e.Context(), 100*time.Millisecond, stop) && !isClosed(stop); calls++ {
 				began := time.Now()
 				if _, err := client.call(fmt.Sprint("busy", calls%8), "add 1"); err != nil ||
 					calls > 0 && time.Since(began) > 2*time.Second {

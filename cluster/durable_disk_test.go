@@ -16,6 +16,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -309,7 +310,7 @@ func TestShutdownGivesUpOnACopyThatCannotCatchUp(t *testing.T) {
 			defer close(ended)
 			e.stop(leaving)
 		}()
-		for began := time.Now(); wait(e.Context(), 150*time.Millisecond, ended); {
+		for began := time.Now(); clock.Wait(e.Context(), 150*time.Millisecond, ended); {
 			select {
 			case <-ended:
 				return

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable"
 )
 
@@ -19,7 +20,7 @@ func (r *request) beginDurable() (err error) {
 	}
 	r.stopTimeout()
 	r.call, err = r.provider.durable.Begin(r.parent, r.from, r.kind, r.identity, r.message,
-		r.deadline-now())
+		r.deadline-clock.Now())
 	if err != nil {
 		return r.fail(ErrNotDelivered, err)
 	}

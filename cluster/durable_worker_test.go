@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // A tally is a value that adds numbers.
@@ -245,7 +246,7 @@ func (e *estate) repeatUntilStop(pause time.Duration, f func()) (stop func()) {
 	ctx, cancel := context.WithCancel(e.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
-		for f(); wait(ctx, pause, nil); {
+		for f(); clock.Wait(ctx, pause, nil); {
 			f()
 		}
 	})

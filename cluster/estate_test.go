@@ -16,6 +16,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor/admin"
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/memlimit"
 	"example.com/raftactor/internal/harness/simtest"
 )
@@ -108,7 +109,7 @@ func (e *estate) watchGrain(identity string) {
 
 // watch looks at the shard of one grain, in all processes.
 func (e *estate) watch(ctx context.Context) {
-	for wait(ctx, 20*time.Millisecond, nil) {
+	for clock.Wait(ctx, 20*time.Millisecond, nil) {
 		e.mu.Lock()
 		var owners []string
 		for _, m := range e.machines {

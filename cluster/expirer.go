@@ -7,6 +7,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/internal/platform/oserror"
 )
@@ -27,8 +28,8 @@ type expirer struct {
 	// takesOverWhenRefused ends a suspected lease at once if the port of its process is closed.
 	takesOverWhenRefused bool
 
-	ended   stopwatch[epoch]
-	stalled stopwatch[progress]
+	ended   clock.Stopwatch[epoch]
+	stalled clock.Stopwatch[progress]
 }
 
 // A progress is the match index of a lagging member. If it stays the same, the member is stalled.
@@ -49,8 +50,8 @@ func (e *expirer) observe(v *view, status *raft.Status) {
 			stalled = append(stalled, progress{m.Id, m.MatchIndex})
 		}
 	}
-	e.ended = e.ended.next(ended)
-	e.stalled = e.stalled.next(stalled)
+	e.ended = e.ended.Next(ended)
+	e.stalled = e.stalled.Next(stalled)
 }
 
 // proposeDue proposes the suspicions, expiries and removals of leases that are due. leader is the
@@ -75,16 +76,16 @@ func (e *expirer) dueCommand(
 	case p.HasEnded:
 		c.Op = opForget
 		isDue = p.hasLeft() && member == nil ||
-			e.ended.elapsed(p.Lease) > leasesUntilForgotten*duration
+			e.ended.Elapsed(p.Lease) > leasesUntilForgotten*duration
 	case p.Suspicion != 0:
 		c.Op, c.Suspicion = opExpire, p.Suspicion
-		isDue = v.suspicions.elapsed(p.Suspicion) > duration ||
+		isDue = v.suspicions.Elapsed(p.Suspicion) > duration ||
 			e.takesOverWhenRefused && e.hasExited(ctx, v, p)
 	case member == nil || member.Contact == raft.MemberInfo_UNREACHABLE:
 		c.Op, isDue = opSuspect, true
 	default: // a member that answers but gets no entries cannot renew its lease
 		at := progress{member.Id, member.MatchIndex}
-		c.Op, isDue = opSuspect, e.stalled.elapsed(at) > duration
+		c.Op, isDue = opSuspect, e.stalled.Elapsed(at) > duration
 		if isDue {
 			delete(e.stalled, at)
 		}
@@ -96,5 +97,5 @@ func (e *expirer) dueCommand(
 // hasExited reports whether a process's port is closed, or belongs to a newer process.
 func (e *expirer) hasExited(ctx context.Context, v *view, p process) bool {
 	return v.isReplaced(p) ||
-		oserror.Is(e.router.knock(ctx, p.Applicant.Address, tick), syscall.ECONNREFUSED)
+		oserror.Is(e.router.knock(ctx, p.Applicant.Address, clock.Tick), syscall.ECONNREFUSED)
 }

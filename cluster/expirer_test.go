@@ -3,6 +3,8 @@ package raftcluster
 import (
 	"testing"
 	"time"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 func TestALeaseExpiresAfterOneSuspicionHasLastedForItsDuration(t *testing.T) {
@@ -16,7 +18,7 @@ func TestALeaseExpiresAfterOneSuspicionHasLastedForItsDuration(t *testing.T) {
 		"after an earlier one": {1, 61 * time.Minute, false},
 	} {
 		p := process{Lease: 1, Suspicion: 2, Applicant: applicant{Duration: time.Hour}}
-		before := &view{suspicions: stopwatch[epoch]{c.seen: now() - c.age}}
+		before := &view{suspicions: clock.Stopwatch[epoch]{c.seen: clock.Now() - c.age}}
 		v := before.next(&state{Processes: []process{p}})
 		e := &expirer{timeout: time.Second} // the process's own duration counts
 		if _, got := e.dueCommand(t.Context(), v, p, nil); got != c.isDue {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/platform/retry"
 )
 
@@ -24,7 +25,7 @@ const stoppedInStart = "it stops right after its start"
 // attempts. The activator's lock guards the fields.
 type failures struct {
 	byGrain  map[grainID]failure
-	prunedAt instant
+	prunedAt clock.Instant
 }
 
 type grainID struct{ kind, identity string }
@@ -33,12 +34,12 @@ type failure struct {
 	cause string
 	// count is the number of failures in a row.
 	count int
-	until instant
+	until clock.Instant
 }
 
 // pausing returns the cause of a grain's last failure while its backoff lasts, and otherwise "".
 func (f *failures) pausing(to destination) string {
-	if last, ok := f.byGrain[grainID{to.kind, to.identity}]; ok && now() < last.until {
+	if last, ok := f.byGrain[grainID{to.kind, to.identity}]; ok && clock.Now() < last.until {
 		return last.cause
 	}
 	return ""
@@ -71,7 +72,7 @@ func (why purpose) startTime(hasPanicked bool) time.Duration {
 func (f *failures) record(a *activation, why purpose) {
 	id, cause := grainID{a.grain.Kind, a.grain.Identity}, a.cause()
 	if cause == "" && !a.hasServed.Load() && !a.isDraining.Load() && a.mayRun() &&
-		now()-a.began < why.startTime(a.lastPanic.Load() != nil) {
+		clock.Now()-a.began < why.startTime(a.lastPanic.Load() != nil) {
 		cause = *cmp.Or(a.lastPanic.Load(), new(stoppedInStart))
 	}
 	if cause == "" {
@@ -83,12 +84,12 @@ func (f *failures) record(a *activation, why purpose) {
 	}
 	earlier := f.byGrain[id].count
 	pause := retry.Backoff(startPauseMin, startPauseMax, earlier)
-	f.byGrain[id] = failure{cause: cause, count: earlier + 1, until: now() + pause}
+	f.byGrain[id] = failure{cause: cause, count: earlier + 1, until: clock.Now() + pause}
 }
 
 // prune deletes old failures, at most once a second.
 func (f *failures) prune() {
-	if at := now(); len(f.byGrain) > 0 && at-f.prunedAt > time.Second {
+	if at := clock.Now(); len(f.byGrain) > 0 && at-f.prunedAt > time.Second {
 		f.prunedAt = at
 		maps.DeleteFunc(f.byGrain, func(_ grainID, last failure) bool {
 			return at > last.until+failureAge

@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -126,14 +127,14 @@ func TestRequestsKeepTheirOrderThroughAFailedStart(t *testing.T) {
 func TestAGrainThatOthersStopDoesNotPause(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
 		n := startAll(t, founders(t, 1, 0), newKind(nil))[0]
-		began := now()
+		began := clock.Now()
 		for range 10 {
 			if err := n.ActorSystem.Root.StopFuture(n.Get("g", "k")).Wait(); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Millisecond)
 		}
-		if took := now() - began; took >= startPauseMin || n.hasProblem("fails") {
+		if took := clock.Now() - began; took >= startPauseMin || n.hasProblem("fails") {
 			t.Errorf("ten activations have taken %v, with %+v", took, n.provider.Status(t.Context()))
 		}
 	})

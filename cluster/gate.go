@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/reenter"
 )
@@ -33,7 +34,7 @@ type gate struct {
 	isOpen bool
 	// haltedSince is the instant at which a stop or a restart began, or zero. Both wait for the
 	// children, and so may span several messages.
-	haltedSince instant
+	haltedSince clock.Instant
 	// isSystemTurn is true while the current message is a system message.
 	isSystemTurn bool
 	// hasMissedStart is true if the lease ended before the actor had received Started and
@@ -71,7 +72,7 @@ func (g *gate) InvokeUserMessage(message any) {
 		reject(a.cluster.ActorSystem, g.ctx.Self(), message, a.cause())
 		return
 	}
-	began := now()
+	began := clock.Now()
 	if isNew {
 		// Remove the headers. The request now counts as having run, so if the grain forwards it, no
 		// other gate may reject it as not delivered.
@@ -126,7 +127,7 @@ func (g *gate) checkUnqueued(next actor.ReceiverFunc) actor.ReceiverFunc {
 func (g *gate) InvokeSystemMessage(message any) {
 	g.isSystemTurn = true
 	mayRun := g.activation.mayRun()
-	g.activation.turnBegan.Store(int64(cmp.Or(g.haltedSince, now())))
+	g.activation.turnBegan.Store(int64(cmp.Or(g.haltedSince, clock.Now())))
 	switch m := message.(type) {
 	case drainSignal:
 		g.drain(m.move, mayRun)
@@ -164,7 +165,7 @@ func (g *gate) invoke(message any) {
 	_, isRestart := message.(*actor.Restart)
 	g.isStarting, g.hasStarted = g.isStarting || isRestart || !g.hasStarted, true
 	if isRestart {
-		g.haltedSince = now()
+		g.haltedSince = clock.Now()
 	}
 	a := g.activation
 	isTurnAwaited := a.awaitedRequests.Load() > 0
@@ -176,7 +177,7 @@ func (g *gate) invoke(message any) {
 
 func (g *gate) endTurn() {
 	if g.isStopping && g.haltedSince == 0 {
-		g.haltedSince = instant(g.activation.turnBegan.Load())
+		g.haltedSince = clock.Instant(g.activation.turnBegan.Load())
 	}
 	g.activation.turnBegan.Store(int64(g.haltedSince))
 	if !g.isOpen && (g.isStopping || g.activation.cause() == "") {
@@ -219,7 +220,9 @@ func (g *gate) drain(m move, mayRun bool) {
 	hasWork := hasMessages || g.activation.unanswered.isAnyDue()
 	if mayRun && !g.isStopping && hasWork && m.age() < m.workTime() {
 		g.watchCallers()
-		time.AfterFunc(min(max(m.age()/8, pollPause), tick), func() { g.activation.drain(m) })
+		time.AfterFunc(min(max(m.age()/8, clock.PollPause), clock.Tick), func() {
+			g.activation.drain(m)
+		})
 	} else {
 		g.stop()
 	}
@@ -229,7 +232,7 @@ func (g *gate) drain(m move, mayRun bool) {
 // detects the replies that bypass countAnswers, such as replies from a goroutine. Most replies pass
 // through countAnswers, so watching begins only once the move is a tick old.
 func (g *gate) watchCallers() {
-	if g.move.age() < tick {
+	if g.move.age() < clock.Tick {
 		return
 	}
 	for _, caller := range g.activation.unanswered.unwatched() {

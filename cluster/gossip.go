@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // strangerTime is how long gossip keeps the state of an actor system that this process has never
@@ -22,7 +24,7 @@ type gossipPruner struct {
 	router  *router
 	// strangers measures, by ID, how long each actor system has had a state without being in the
 	// cluster.
-	strangers stopwatch[string]
+	strangers clock.Stopwatch[string]
 }
 
 // pruneGossip installs a gossipPruner, unless the process is a client, which has no gossip.
@@ -54,11 +56,11 @@ func (g *gossipPruner) prune(gossip *cluster.GossipState) {
 		isPresent := func(p process) bool { return p.Applicant.System == id && !p.hasLeft() }
 		switch {
 		case id == g.cluster.ActorSystem.ID, slices.ContainsFunc(v.Processes, isPresent):
-		case g.cluster.Remote.BlockList().IsBlocked(id), g.strangers.elapsed(id) > strangerTime:
+		case g.cluster.Remote.BlockList().IsBlocked(id), g.strangers.Elapsed(id) > strangerTime:
 			delete(gossip.Members, id)
 		default:
 			strangers = append(strangers, id)
 		}
 	}
-	g.strangers = g.strangers.next(strangers)
+	g.strangers = g.strangers.Next(strangers)
 }

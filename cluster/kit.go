@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/memlimit"
 	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/platform/idle"
@@ -50,7 +51,7 @@ func (r *request) intercept() hooks.Call {
 	message, _ := r.message.(proto.Message)
 	return kit.OnGrainCall(hooks.GrainCall{
 		Call: grainCall{r}, Kind: r.kind, Identity: r.identity, Message: message,
-		Timeout: r.deadline - now(), Copy: r.copyWithin,
+		Timeout: r.deadline - clock.Now(), Copy: r.copyWithin,
 		IsUnknown: func(err error) bool { return errors.Is(err, ErrUnknown) },
 		Fail: func(isUnknown bool, cause error) error {
 			if isUnknown {
@@ -70,7 +71,7 @@ func (r *request) copyWithin(timeout time.Duration) hooks.Call {
 		return nil
 	}
 	late := *r
-	late.message, late.deadline = proto.Clone(message), now()+timeout
+	late.message, late.deadline = proto.Clone(message), clock.Now()+timeout
 	return grainCall{&late}
 }
 

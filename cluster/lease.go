@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/platform/idle"
 )
 
@@ -20,14 +21,14 @@ type lease struct {
 }
 
 // newLease returns a lease that expires at an instant.
-func newLease(id epoch, until instant) *lease {
+func newLease(id epoch, until clock.Instant) *lease {
 	l := &lease{id: id}
 	l.until.Store(int64(until))
 	return l
 }
 
 // leaseTime returns the current instant, without the time that a simulation has skipped.
-func leaseTime(gate *idle.Gate) instant { return now() - gate.Skipped() }
+func leaseTime(gate *idle.Gate) clock.Instant { return clock.Now() - gate.Skipped() }
 
 // isValid reports whether the lease is still valid. It marks an expired lease as ended, so that it
 // cannot be extended. A nil lease is invalid.
@@ -37,7 +38,7 @@ func (l *lease) isValid() bool { return l.remaining() > 0 }
 func (l *lease) remaining() time.Duration {
 	for l != nil {
 		until := l.until.Load()
-		if left := instant(until) - leaseTime(l.idle); left > 0 {
+		if left := clock.Instant(until) - leaseTime(l.idle); left > 0 {
 			return left
 		}
 		if l.until.CompareAndSwap(until, 0) {
@@ -48,8 +49,8 @@ func (l *lease) remaining() time.Duration {
 }
 
 // extend has no effect on a lease that has ended.
-func (l *lease) extend(until instant) {
-	if old := l.until.Load(); leaseTime(l.idle) < instant(old) {
+func (l *lease) extend(until clock.Instant) {
+	if old := l.until.Load(); leaseTime(l.idle) < clock.Instant(old) {
 		l.until.CompareAndSwap(old, int64(until))
 	}
 }

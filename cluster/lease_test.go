@@ -3,11 +3,13 @@ package raftcluster
 import (
 	"testing"
 	"time"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 func TestTheEndOfALeaseIsFinal(t *testing.T) {
-	l := newLease(1, now())
-	if l.extend(now() + time.Hour); l.isValid() {
+	l := newLease(1, clock.Now())
+	if l.extend(clock.Now() + time.Hour); l.isValid() {
 		t.Error("a lease was extended after its end")
 	}
 }

@@ -1,19 +1,23 @@
 package raftcluster
 
-import "time"
+import (
+	"time"
+
+	"example.com/raftactor/cluster/internal/clock"
+)
 
 // A move is the period in which the grains of a shard finish their work and stop. Its methods
 // decide which requests still run at the old owner. The zero value means that the shard is not
 // moving.
 type move struct {
-	began instant
+	began clock.Instant
 	// timeout is the DrainTimeout.
 	timeout time.Duration
 }
 
 func (m move) hasBegun() bool { return m.began != 0 }
 
-func (m move) age() time.Duration { return now() - m.began }
+func (m move) age() time.Duration { return clock.Now() - m.began }
 
 // usualTime is the time that a move may take before it counts as delayed.
 func (m move) usualTime() time.Duration { return m.timeout / 8 }

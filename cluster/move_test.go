@@ -13,6 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -85,11 +86,11 @@ func TestGrainsThatCallEachOtherMove(t *testing.T) {
 			})
 		}
 		time.Sleep(time.Second)
-		began := now()
+		began := clock.Now()
 		if err := nodes[1].provider.Close(t.Context()); err != nil {
 			t.Error(err)
 		}
-		t.Log("the leave has taken", now()-began)
+		t.Log("the leave has taken", clock.Now()-began)
 		stop()
 		if callers.Wait(); failed.Load() > 0 {
 			t.Errorf("%d of %d requests have failed", failed.Load(), all.Load())
@@ -108,7 +109,7 @@ func TestAMoveDoesNotWaitForAnAnswerThatHasArrived(t *testing.T) {
 	}
 	isAnyDue := nodes[1].provider.activator.watchUnanswered("k", grain)
 	nodes[1].drainShardOf(grain)
-	if !poll(patience/2, func() bool { return !isAnyDue() }) {
+	if !clock.Poll(patience/2, func() bool { return !isAnyDue() }) {
 		t.Error("the grain waits for the timeouts of its callers")
 	}
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // A clusterProvider implements [cluster.ClusterProvider].
@@ -84,7 +86,7 @@ func (c clusterContext[F]) RequestFuture(
 	if _, isRoot := r.from.(*actor.RootContext); !isRoot { // an actor's context ends with its turn
 		r.from, r.keepsHeaders = c.router.plain, true
 	}
-	result = c.newFuture(system, max(r.deadline-now(), 0))
+	result = c.newFuture(system, max(r.deadline-clock.Now(), 0))
 	go func() {
 		defer c.protoMeter.onRequest(r)
 		switch reply, err := call.Await(); {

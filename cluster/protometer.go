@@ -9,6 +9,8 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // A protoMeter records Proto.Cluster's own metrics. They are normally recorded by disthash and the
@@ -52,9 +54,9 @@ func (m *protoMeter) attributes(kind string, more ...attribute.KeyValue) metric.
 		attribute.String("id", system.ID), attribute.String("clusterkind", kind))...)
 }
 
-func (m *protoMeter) onSpawn(kind string, began instant) {
+func (m *protoMeter) onSpawn(kind string, began clock.Instant) {
 	if m != nil {
-		m.spawns.Record(context.Background(), (now() - began).Seconds(), m.attributes(kind))
+		m.spawns.Record(context.Background(), (clock.Now() - began).Seconds(), m.attributes(kind))
 	}
 }
 
@@ -66,7 +68,8 @@ func (m *protoMeter) setGrains(count int) {
 
 func (m *protoMeter) onLookup(r *request) {
 	if m != nil {
-		m.lookups.Record(context.Background(), (now() - r.began).Seconds(), m.attributes(r.kind))
+		m.lookups.Record(context.Background(), (clock.Now() - r.began).Seconds(),
+			m.attributes(r.kind))
 	}
 }
 
@@ -76,7 +79,7 @@ func (m *protoMeter) onRequest(r *request) {
 	}
 	ctx := context.Background()
 	name := attribute.String("messagetype", strings.TrimPrefix(fmt.Sprintf("%T", r.message), "*"))
-	m.requests.Record(ctx, (now() - r.began).Seconds(),
+	m.requests.Record(ctx, (clock.Now() - r.began).Seconds(),
 		m.attributes(r.kind, name, attribute.String("pidsource", "IIdentityLookup")))
 	if r.retries > 0 {
 		m.retries.Add(ctx, int64(r.retries), m.attributes(r.kind, name))

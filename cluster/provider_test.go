@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/harness/simtest"
 	raftremote "example.com/raftactor/remote"
 )
@@ -209,12 +210,12 @@ func TestAMemberThatBeginsToLeaveKeepsItsConnections(t *testing.T) {
 			t.Errorf("got the leavers %v, which still have grains", topology.Left)
 		}
 	})
-	time.Sleep(4 * tick) // the list gets both members
+	time.Sleep(4 * clock.Tick) // the list gets both members
 	n.Remote.BlockList().Block(leaver.ID)
 	if _, err := n.provider.group().Propose(t.Context(), command{Op: opResume}); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(4 * tick)
+	time.Sleep(4 * clock.Tick)
 }
 
 func TestARequestToADeadProcessEndsWithItsLeaseAndIsNotRepeated(t *testing.T) {
@@ -355,11 +356,12 @@ func TestAKindThatNoMemberHasIsNamed(t *testing.T) {
 			"clock")}
 		n := startAll(t, options)[0]
 		for _, timeout := range []time.Duration{10 * time.Millisecond, patience} {
-			began := now()
+			began := clock.Now()
 			_, err := n.ask("g", "", cluster.WithTimeout(timeout))
 			if !errors.Is(err, ErrUnknownKind) || !errors.Is(err, ErrNotDelivered) ||
-				now()-began > time.Second {
-				t.Errorf("got %v after %v, want ErrUnknownKind and ErrNotDelivered", err, now()-began)
+				clock.Now()-began > time.Second {
+				t.Errorf("got %v after %v, want ErrUnknownKind and ErrNotDelivered", err,
+					clock.Now()-began)
 			}
 		}
 		n.awaitProblem(t, `no member has the kind "clock"`)

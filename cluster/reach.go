@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 const (
@@ -44,7 +46,7 @@ func (r *reach) isCutOff() bool { return r.misses.Load() >= missesMax }
 
 // run probes the other processes until ctx is done.
 func (r *reach) run(ctx context.Context) {
-	for wait(ctx, probeTimeout, nil) {
+	for clock.Wait(ctx, probeTimeout, nil) {
 		if r.isLed() {
 			r.round(ctx, r.router.current())
 		} else {

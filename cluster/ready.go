@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/raftactor/admin"
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // Ready waits until this process knows the cluster. In a member, it also waits until the process
@@ -16,7 +17,7 @@ import (
 // problems.
 func (p *Provider) Ready(ctx context.Context) error {
 	for !p.isReady() || !p.router.current().copies.IsServing(len(p.durableKinds()) > 0) {
-		if p.running.Err() != nil || !wait(ctx, pollPause, nil) {
+		if p.running.Err() != nil || !clock.Wait(ctx, clock.PollPause, nil) {
 			ask, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 			defer cancel()
 			problems := errors.New(strings.Join(p.Status(ask).Problems, "; "))

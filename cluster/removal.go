@@ -19,7 +19,7 @@ func (mgr *voterManager) removeMember(ctx context.Context, v *view, status *raft
 		hasLeft := slices.ContainsFunc(v.Processes, func(p process) bool {
 			return p.isMember(m.Id) && p.hasLeft()
 		})
-		isGone := !hasLease && (hasLeft || mgr.silent.elapsed(m.Id) > mgr.leaseDuration)
+		isGone := !hasLease && (hasLeft || mgr.silent.Elapsed(m.Id) > mgr.leaseDuration)
 		isPreferred := chosen == nil || m.Contact == raft.MemberInfo_UNREACHABLE
 		if isGone && isPreferred && (isDispensable(status, m) || mgr.hasReplacement(ctx, status)) {
 			chosen = m

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"sync/atomic"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/platform/idle"
 )
 
@@ -45,7 +46,7 @@ type renewer struct {
 func (r *renewer) run(ctx context.Context) {
 	for ctx.Err() == nil && !r.isLeaving.Load() {
 		if !r.mayJoin(ctx) {
-			wait(ctx, tick, nil)
+			clock.Wait(ctx, clock.Tick, nil)
 			continue
 		}
 		r.applicant.Attempt++
@@ -97,7 +98,7 @@ func (r *renewer) hold(ctx context.Context, id epoch) {
 		if !r.followReach(ctx, own) {
 			return
 		}
-		wait(ctx, duration/renewalsPerLease, replaced) // a new view may bring a suspicion
+		clock.Wait(ctx, duration/renewalsPerLease, replaced) // a new view may bring a suspicion
 	}
 }
 
@@ -130,5 +131,5 @@ func (r *renewer) read(ctx context.Context, id epoch) (own *process, err error) 
 
 func (r *renewer) onFailure(ctx context.Context, err error) {
 	r.logger.Debug("the group does not answer", "error", err)
-	wait(ctx, tick, nil)
+	clock.Wait(ctx, clock.Tick, nil)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -36,7 +37,7 @@ func TestASuspectedLeaseIsNotRenewed(t *testing.T) {
 			command{Op: opSuspect, Lease: held.id}); err != nil {
 			t.Fatal(err)
 		}
-		if !poll(waitMax, func() bool { return !held.isValid() }) {
+		if !clock.Poll(waitMax, func() bool { return !held.isValid() }) {
 			t.Error("the lease lasts")
 		}
 	})
@@ -53,17 +54,18 @@ func TestALeaseLastsFromTheStartOfItsRead(t *testing.T) {
 		}
 		return apply(s, c)
 	})
-	var got, limit instant
-	isEarly := poll(waitMax, func() bool { // on a busy host, the read may begin after the pause
+	var got, limit clock.Instant
+	isEarly := clock.Poll(waitMax, func() bool {
+		// On a busy host, the read may begin after the pause.
 		before := held.until.Load()
 		go func() { _, _ = r.group.Propose(t.Context(), command{Op: opDrain}) }()
 		<-applying
 		r.router.update(&state{})
 		time.Sleep(100 * time.Millisecond)
-		limit = now() + duration - duration/100
+		limit = clock.Now() + duration - duration/100
 		proceed <- struct{}{}
-		poll(waitMax, func() bool { return held.until.Load() != before })
-		got = instant(held.until.Load())
+		clock.Poll(waitMax, func() bool { return held.until.Load() != before })
+		got = clock.Instant(held.until.Load())
 		return got < limit
 	})
 	if !isEarly {
@@ -101,7 +103,7 @@ func startRenewer(
 		_ = g.Close(context.Background())
 	})
 	var held *lease
-	if !poll(waitMax, func() bool { held = user.newest.Load(); return held != nil }) {
+	if !clock.Poll(waitMax, func() bool { held = user.newest.Load(); return held != nil }) {
 		t.Fatal("got no lease")
 	}
 	return r, held

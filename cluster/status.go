@@ -106,7 +106,7 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 		if held != nil && held.id == other.Lease {
 			status.Remaining = held.remaining()
 		} else if status.Lease == LeaseSuspected {
-			status.Remaining = max(a.Duration-v.suspicions.elapsed(other.Suspicion), 0)
+			status.Remaining = max(a.Duration-v.suspicions.Elapsed(other.Suspicion), 0)
 		}
 		s.Processes = append(s.Processes, status)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/topics"
 )
 
@@ -24,11 +25,11 @@ const (
 type sweeper struct {
 	*Provider
 	// silent measures for how long each address has answered no roll call. It is owned by run.
-	silent stopwatch[string]
+	silent clock.Stopwatch[string]
 }
 
 func (s *sweeper) run(ctx context.Context) {
-	for wait(ctx, sweepPause, nil) {
+	for clock.Wait(ctx, sweepPause, nil) {
 		status, err := s.group().Status(ctx)
 		if err != nil || status.Role != raft.Status_LEADER || s.reach.isCutOff() {
 			s.silent = nil
@@ -50,7 +51,7 @@ func (s *sweeper) sweep(ctx context.Context) {
 		})
 		cancel()
 		if err != nil || len(batch) == 0 {
-			s.silent = s.silent.next(silent)
+			s.silent = s.silent.Next(silent)
 			return
 		}
 		var gone []topics.Subscription
@@ -96,7 +97,7 @@ func (s *sweeper) findGone(
 			if !wasSilent {
 				unanswered = append(unanswered, address)
 			}
-			if s.silent.elapsed(address) >= subscriberSilenceMax && !s.hasLease(address) {
+			if s.silent.Elapsed(address) >= subscriberSilenceMax && !s.hasLease(address) {
 				gone = append(gone, actors...)
 			}
 		})

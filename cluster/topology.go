@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // A topology keeps Proto.Cluster's member list up to date. When the list drops a member, it closes
@@ -17,7 +19,7 @@ type topology struct {
 	cluster *cluster.Cluster
 	listed  cluster.Members
 	// missing measures, by ID, how long each listed member has been absent from the group's state.
-	missing stopwatch[string]
+	missing clock.Stopwatch[string]
 }
 
 // publishTopology updates the member list until ctx is done. It needs its own goroutine, because
@@ -26,7 +28,7 @@ func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
 	pruneGossip(c, r)
 	t := &topology{cluster: c}
 	var published *view
-	for v := r.current(); wait(ctx, tick, v.replaced) && !c.ActorSystem.IsStopped(); {
+	for v := r.current(); clock.Wait(ctx, clock.Tick, v.replaced) && !c.ActorSystem.IsStopped(); {
 		if v = r.current(); v.Epoch != 0 && (v != published || len(t.missing) > 0) && t.update(v) {
 			published = v
 		}
@@ -62,11 +64,11 @@ func (t *topology) withLingering(members cluster.Members) cluster.Members {
 		}) {
 			continue
 		}
-		if missing = append(missing, former.Id); t.missing.elapsed(former.Id) < linger {
+		if missing = append(missing, former.Id); t.missing.Elapsed(former.Id) < linger {
 			members = append(members, former)
 		}
 	}
-	t.missing = t.missing.next(missing)
+	t.missing = t.missing.Next(missing)
 	return members
 }
 

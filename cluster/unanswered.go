@@ -5,6 +5,8 @@ import (
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // unansweredRequests lists the requests that a grain has begun to handle, and that neither it nor a
@@ -18,11 +20,11 @@ type unansweredRequests struct {
 // An unansweredRequest expires at the caller's deadline, because a grain may never answer.
 type unansweredRequest struct {
 	caller    *actor.PID
-	deadline  instant
+	deadline  clock.Instant
 	isWatched bool
 }
 
-func (u *unansweredRequests) add(caller *actor.PID, deadline instant) {
+func (u *unansweredRequests) add(caller *actor.PID, deadline clock.Instant) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if len(u.open) > 0 && len(u.open) == cap(u.open) {
@@ -81,6 +83,6 @@ func (u *unansweredRequests) isAnyDue() bool {
 }
 
 func (u *unansweredRequests) prune() {
-	at := now()
+	at := clock.Now()
 	u.open = slices.DeleteFunc(u.open, func(r unansweredRequest) bool { return r.deadline <= at })
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 func TestAnAnswerEndsOnlyTheRequestOfItsCaller(t *testing.T) {
@@ -12,8 +14,8 @@ func TestAnAnswerEndsOnlyTheRequestOfItsCaller(t *testing.T) {
 		"065d517":      {{Id: "a", RequestId: 1}, {Id: "a", RequestId: 2}},
 	} {
 		var d unansweredRequests
-		d.add(callers[0], forever)
-		d.add(callers[1], forever)
+		d.add(callers[0], clock.Forever)
+		d.add(callers[1], clock.Forever)
 		d.remove(callers[0])
 		d.remove(callers[0]) // a grain may answer twice
 		if open := d.unwatched(); len(open) != 1 || open[0] != callers[1] {

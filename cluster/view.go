@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/copies"
 )
 
@@ -21,11 +22,11 @@ type view struct {
 	peers map[epoch]*peer
 	// suspicions measures the time since this process first saw each suspicion, which is always
 	// after its commit.
-	suspicions stopwatch[epoch]
+	suspicions clock.Stopwatch[epoch]
 	// hasHad contains the kinds of this view and of all earlier views.
 	hasHad map[string]bool
 	// grownAt is the instant at which the last new peer appeared.
-	grownAt instant
+	grownAt clock.Instant
 	// replaced is closed when there is a newer view.
 	replaced chan struct{}
 	// copies contains the catalog of durable grains.
@@ -74,10 +75,10 @@ func (v *view) next(s *state) *view {
 				lease: p.Lease, activator: actor.NewPID(p.Applicant.Address, activatorName),
 				gone: make(chan struct{}),
 			}
-			next.grownAt = now()
+			next.grownAt = clock.Now()
 		}
 	}
-	next.suspicions = v.suspicions.next(suspicions)
+	next.suspicions = v.suspicions.Next(suspicions)
 	for lease, former := range v.peers {
 		switch p := s.process(lease); {
 		case next.peers[lease] != nil:

@@ -3,6 +3,8 @@ package raftcluster
 import (
 	"testing"
 	"testing/synctest"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // A caller may skip the states in which a process has drained and left.
@@ -18,9 +20,9 @@ func TestRepliesAreAwaitedUnlessTheLeaseHasExpired(t *testing.T) {
 		} {
 			before := (&view{}).next(&state{Processes: []process{{Lease: 1}}})
 			before.next(&state{Processes: c.after}).next(&state{})
-			began := now()
+			began := clock.Now()
 			<-before.peers[1].gone
-			if got := now() > began; got != c.isAwaited {
+			if got := clock.Now() > began; got != c.isAwaited {
 				t.Errorf("%s: got a wait: %t, want %t", name, got, c.isAwaited)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // A voterManager promotes, demotes and removes the members of the cluster's group, while the local
@@ -21,11 +22,11 @@ type voterManager struct {
 	// prefersFive keeps five voters even if one zone then has most of them.
 	prefersFive bool
 
-	silent stopwatch[uint64]
+	silent clock.Stopwatch[uint64]
 	// misplaced measures how long the next promotion or demotion of a member has been due.
-	misplaced stopwatch[seat]
+	misplaced clock.Stopwatch[seat]
 	// noted measures how long each note about zones has applied.
-	noted          stopwatch[string]
+	noted          clock.Stopwatch[string]
 	hasLoggedZones bool
 }
 
@@ -37,7 +38,7 @@ func (mgr *voterManager) observe(status *raft.Status) {
 			silent = append(silent, m.Id)
 		}
 	}
-	mgr.silent = mgr.silent.next(silent)
+	mgr.silent = mgr.silent.Next(silent)
 }
 
 // proposeDue changes at most one vote, and removes at most one member. leader is the status of the

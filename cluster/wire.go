@@ -11,6 +11,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // A request goes to the activator in the process that owns the grain's shard, and names the grain
@@ -69,7 +71,7 @@ func timingOf(request *actor.MessageEnvelope, c *cluster.Cluster) timing {
 	waited, waitedErr := strconv.ParseInt(waitedText, 10, 32)
 	left, leftErr := strconv.ParseInt(leftText, 10, 32)
 	if waitedErr != nil || leftErr != nil {
-		return timing{forever, c.Config.RequestTimeoutTime}
+		return timing{clock.Forever, c.Config.RequestTimeoutTime}
 	}
 	return timing{time.Duration(waited) * time.Millisecond, time.Duration(left) * time.Millisecond}
 }

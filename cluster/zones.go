@@ -73,8 +73,8 @@ func (mgr *voterManager) moveVote(ctx context.Context, v *view, leader *raft.Sta
 		fewest = votersMax
 	}
 	next, isDue := nextVoteChange(mgr.seats(v, leader), fewest)
-	mgr.misplaced = mgr.misplaced.next([]seat{next})
-	if !isDue || next.isVoter && mgr.misplaced.elapsed(next) < demotionDelay {
+	mgr.misplaced = mgr.misplaced.Next([]seat{next})
+	if !isDue || next.isVoter && mgr.misplaced.Elapsed(next) < demotionDelay {
 		return
 	}
 	mgr.misplaced = nil
@@ -166,8 +166,8 @@ func zoneNotes(r *router, status *raft.Status) (notes []string) {
 // temporary imbalance during a deployment is not logged.
 func (mgr *voterManager) logZoneNotes(leader *raft.Status) {
 	notes := zoneNotes(mgr.router, leader)
-	mgr.noted = mgr.noted.next(notes)
-	if len(notes) > 0 && !mgr.hasLoggedZones && mgr.noted.elapsed(notes[0]) >= zoneNoteDelay {
+	mgr.noted = mgr.noted.Next(notes)
+	if len(notes) > 0 && !mgr.hasLoggedZones && mgr.noted.Elapsed(notes[0]) >= zoneNoteDelay {
 		mgr.hasLoggedZones = true
 		mgr.logger.Warn("the cluster cannot lose every zone", "detail", notes[0])
 	}
