@@ -12,6 +12,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/chain"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // activatorConfig contains the parts of the provider that an [activator] uses.
@@ -49,8 +50,8 @@ type activator struct {
 	// lease is the newest lease, or nil. state is updated independently, so it may not list this lease
 	// yet, or may already show its end.
 	lease  *lease
-	state  *state
-	shards map[shardID]*ownedShard
+	state  *roster.State
+	shards map[roster.ShardID]*ownedShard
 	// queued lists the shards that wait for their move, and draining the shards whose move has
 	// begun. lost lists the shards that this process no longer owns, but whose grains have not all
 	// stopped.
@@ -66,7 +67,7 @@ type activator struct {
 func newActivator(config activatorConfig) *activator {
 	act := &activator{
 		activatorConfig: config, changed: make(chan struct{}, 1),
-		state: &state{}, shards: map[shardID]*ownedShard{},
+		state: &roster.State{}, shards: map[roster.ShardID]*ownedShard{},
 	}
 	config.cluster.ActorSystem.ProcessRegistry.Add(act, activatorName)
 	return act
@@ -117,7 +118,7 @@ func (act *activator) ReceiveUnknown(request *actor.MessageEnvelope, reason stri
 // if the request must be rejected, together with the cause if the grain fails to start.
 func (act *activator) find(request *actor.MessageEnvelope) (grain *activation, cause string) {
 	to := parseDestination(request.GetHeader(destinationHeader))
-	id := shardID{to.kind, shardOf(to.identity)}
+	id := roster.ShardID{Kind: to.kind, Index: roster.ShardOf(to.identity)}
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	s := act.shards[id]
@@ -144,7 +145,7 @@ func (act *activator) find(request *actor.MessageEnvelope) (grain *activation, c
 func (act *activator) activate(
 	s *ownedShard, to destination, why purpose,
 ) (grain *activation, cause string) {
-	if s.activations == activationsMax {
+	if s.activations == roster.ActivationsMax {
 		act.drain(s)
 		return nil, ""
 	}
@@ -155,7 +156,7 @@ func (act *activator) activate(
 	act.active++
 	act.onCount(act.active)
 	var a *activation
-	a = newActivation(act, to, s.since.token(s.activations), act.lease, func(pid *actor.PID) {
+	a = newActivation(act, to, s.since.Token(s.activations), act.lease, func(pid *actor.PID) {
 		act.onStopped(s, a, why)
 		if pid != nil {
 			act.announce(&cluster.ActivationTerminated{Pid: pid, ClusterIdentity: a.grain})
@@ -199,7 +200,7 @@ func (act *activator) announce(event *cluster.ActivationTerminated) {
 
 // run moves shards, and keeps singletons active. isCutOff reports whether remoting has stopped
 // reaching this process.
-func (act *activator) run(ctx context.Context, g *group, isCutOff func() bool) {
+func (act *activator) run(ctx context.Context, g *roster.Group, isCutOff func() bool) {
 	for clock.Wait(ctx, clock.Tick, act.changed) {
 		// If a release has failed, do not begin to move another batch of shards: they could not be
 		// released either.
@@ -219,7 +220,7 @@ func (act *activator) activateSingletons() {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	for _, grain := range act.singletons {
-		s := act.shards[shardID{grain.Kind, shardOf(grain.Identity)}]
+		s := act.shards[roster.ShardID{Kind: grain.Kind, Index: roster.ShardOf(grain.Identity)}]
 		if s != nil && !s.move.hasBegun() && s.grains[grain.Identity] == nil {
 			to := destination{act.lease.id, grain.Kind, grain.Identity}
 			act.activate(s, to, forSingleton)

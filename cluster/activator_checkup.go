@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // A checkup summarizes the stuck and the failing grains of this process, by kind.
@@ -39,7 +40,7 @@ func (act *activator) check() checkup {
 		}
 	}
 	for id, last := range act.failures.byGrain {
-		s := act.shards[shardID{id.kind, shardOf(id.identity)}]
+		s := act.shards[roster.ShardID{Kind: id.kind, Index: roster.ShardOf(id.identity)}]
 		if s == nil || !last.isProblem() {
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // Shards move in batches, and keep serving their grains until their batch begins. If all grains
@@ -20,7 +21,7 @@ const (
 	batchPatience = 100 * time.Millisecond
 	// busyShardsMax limits how many shards of one kind drain their grains at the same time. If all
 	// shards drained at once, grains that call each other would keep each other's shards from moving.
-	busyShardsMax = shardCount / 16
+	busyShardsMax = roster.ShardCount / 16
 )
 
 // isBatchDue reports whether the next batch should begin: shards are queued, and the draining
@@ -89,12 +90,12 @@ func (act *activator) onProgress(s *ownedShard) {
 }
 
 // release proposes the release of the shards whose grains have stopped.
-func (act *activator) release(ctx context.Context, g *group) error {
+func (act *activator) release(ctx context.Context, g *roster.Group) error {
 	release, sealed := act.sweep()
 	if len(sealed) == 0 {
 		return nil
 	}
-	if _, err := propose(ctx, g, act.releaseTimeout, release); err != nil {
+	if _, err := roster.Propose(ctx, g, act.releaseTimeout, release); err != nil {
 		return err
 	}
 	act.mu.Lock()
@@ -111,7 +112,7 @@ func (act *activator) release(ctx context.Context, g *group) error {
 
 // sweep revokes the grains of the shards that have exceeded DrainTimeout. It returns the shards
 // that are ready for their release, and the command for it.
-func (act *activator) sweep() (release command, sealed []*ownedShard) {
+func (act *activator) sweep() (release roster.Command, sealed []*ownedShard) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	act.failures.prune()
@@ -119,9 +120,9 @@ func (act *activator) sweep() (release command, sealed []*ownedShard) {
 	act.draining = slices.DeleteFunc(act.draining, func(s *ownedShard) bool { return s.isGone })
 	if !act.lease.isValid() {
 		act.dropShards()
-		return command{}, nil
+		return roster.Command{}, nil
 	}
-	release = command{Op: opRelease, Lease: act.lease.id}
+	release = roster.Command{Op: roster.OpRelease, Lease: act.lease.id}
 	for _, s := range act.draining {
 		if !s.isSealed && s.move.age() > s.move.timeout {
 			act.logger.Warn("a shard moves although its grains have not stopped within DrainTimeout",
@@ -129,7 +130,8 @@ func (act *activator) sweep() (release command, sealed []*ownedShard) {
 			s.revoke()
 		}
 		if s.isSealed && len(sealed) < batchSize {
-			release.Released = append(release.Released, ownership{s.id, s.since})
+			release.Released = append(release.Released,
+				roster.Ownership{Shard: s.id, Since: s.since})
 			sealed = append(sealed, s)
 		}
 	}

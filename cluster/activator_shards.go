@@ -1,9 +1,11 @@
 package raftcluster
 
+import "example.com/raftactor/cluster/internal/roster"
+
 // An ownedShard is a shard that this process owns, from its assignment to its release.
 type ownedShard struct {
-	id          shardID
-	since       epoch
+	id          roster.ShardID
+	since       roster.Epoch
 	activations int
 	grains      map[string]*activation
 	move        move
@@ -18,11 +20,11 @@ func (act *activator) setLease(l *lease) {
 	defer act.mu.Unlock()
 	act.dropShards()
 	act.lease = l
-	act.reconcile(&state{})
+	act.reconcile(&roster.State{})
 }
 
 // setState takes, moves and drops shards as a newer state demands. s must not change afterwards.
-func (act *activator) setState(s *state) {
+func (act *activator) setState(s *roster.State) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	if former := act.state; s.Epoch > former.Epoch { // an older state could bring a shard back
@@ -38,36 +40,38 @@ func (act *activator) reset() {
 	defer act.mu.Unlock()
 	act.lease.end()
 	act.dropShards()
-	act.state = &state{}
+	act.state = &roster.State{}
 }
 
 // reconcile updates act.shards to the shards that the state assigns to this process's lease. It
 // visits only the kinds that differ from the former state, or all kinds if minEpoch has changed.
 // The caller holds mu.
-func (act *activator) reconcile(former *state) {
+func (act *activator) reconcile(former *roster.State) {
 	if !act.lease.isValid() {
 		act.dropShards()
 		return
 	}
-	minEpoch := act.state.minEpoch()
-	isWhole := minEpoch != former.minEpoch()
+	minEpoch := act.state.MinEpoch()
+	isWhole := minEpoch != former.MinEpoch()
 	for kind, all := range act.state.Shards {
 		if before := former.Shards[kind]; isWhole || before == nil || &before[0] != &all[0] {
 			for i, placed := range all {
-				act.reconcileShard(shardID{kind, i}, placed, minEpoch)
+				act.reconcileShard(roster.ShardID{Kind: kind, Index: i}, placed, minEpoch)
 			}
 		}
 	}
 	for kind, all := range former.Shards {
 		if act.state.Shards[kind] == nil {
 			for i := range all {
-				act.reconcileShard(shardID{kind, i}, shard{}, minEpoch)
+				act.reconcileShard(roster.ShardID{Kind: kind, Index: i}, roster.Shard{}, minEpoch)
 			}
 		}
 	}
 }
 
-func (act *activator) reconcileShard(id shardID, placed shard, minEpoch epoch) {
+func (act *activator) reconcileShard(
+	id roster.ShardID, placed roster.Shard, minEpoch roster.Epoch,
+) {
 	s := act.shards[id]
 	if s != nil && (placed.Owner != act.lease.id || placed.Since != s.since) {
 		act.drop(s)

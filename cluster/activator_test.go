@@ -7,22 +7,23 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 func TestAReleasedShardDoesNotReturn(t *testing.T) {
-	s, id := &state{}, shardID{"k", shardOf("g")}
-	join := func(system string, member uint64) epoch {
-		a := &applicant{System: system, Attempt: 1, Member: member, Kinds: []string{"k"}}
-		granted, _ := apply(s, command{Op: opJoin, Applicant: a})
+	s, id := &roster.State{}, roster.ShardID{Kind: "k", Index: roster.ShardOf("g")}
+	join := func(system string, member uint64) roster.Epoch {
+		a := &roster.Applicant{System: system, Attempt: 1, Member: member, Kinds: []string{"k"}}
+		granted, _ := roster.Apply(s, roster.Command{Op: roster.OpJoin, Applicant: a})
 		return granted
 	}
 	held := newLease(join("first", 1), clock.Now()+time.Hour)
 	act := &activator{
 		activatorConfig: activatorConfig{drainTimeout: 10 * time.Second},
-		state:           &state{}, shards: map[shardID]*ownedShard{},
+		state:           &roster.State{}, shards: map[roster.ShardID]*ownedShard{},
 	}
 	act.setLease(held)
-	owning := s.copyAfter(&state{})
+	owning := s.CopyAfter(&roster.State{})
 	act.setState(owning)
 
 	act.drain(act.shards[id])
@@ -37,8 +38,8 @@ func TestAReleasedShardDoesNotReturn(t *testing.T) {
 
 	join("second", 2)
 	release, _ := act.sweep()
-	_, _ = apply(s, release)
-	act.setState(s.copyAfter(&state{}))
+	_, _ = roster.Apply(s, release)
+	act.setState(s.CopyAfter(&roster.State{}))
 	if act.setState(owning); act.shards[id] != nil {
 		t.Error("an older state has brought the shard back")
 	}

@@ -8,6 +8,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/copies"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // announcePause is the time between two attempts of an announcer. It is far below the election
@@ -51,13 +52,14 @@ func (a *announcer) announceTo(ctx context.Context, address string) {
 func (a *announcer) announce(ctx context.Context, address string) error {
 	p := a.provider
 	g, err := raftactor.Connect(p.cluster.ActorSystem, p.cluster.Config.Name, address,
-		p.options.client(), apply)
+		p.options.client(), roster.Apply)
 	if err != nil {
 		return err
 	}
 	defer g.Close(ctx)
 	change := copies.Change{Site: new(p.copies.CurrentSite())}
-	_, err = propose(ctx, g, p.options.Lease, command{Op: opCatalog, Change: &change})
+	_, err = roster.Propose(ctx, g, p.options.Lease,
+		roster.Command{Op: roster.OpCatalog, Change: &change})
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
@@ -26,7 +27,7 @@ const (
 
 // chooserConfig describes a member to a [chooser].
 type chooserConfig struct {
-	group  *group
+	group  *roster.Group
 	router *router
 	logger *slog.Logger
 	// latest receives each decision.
@@ -159,7 +160,7 @@ func (c *chooser) askContacts(ctx context.Context) (answers, error) {
 	contacts := append(slices.Clone(c.contacts), c.founder)
 	if hasLeader(own) && c.newestLease().isValid() {
 		v := c.router.current()
-		isKnown := func(address string) bool { return hasLeaseAt(v.state, own, address) }
+		isKnown := func(address string) bool { return hasLeaseAt(v.State, own, address) }
 		a := c.ask(ctx, own, slices.DeleteFunc(slices.Clone(contacts), isKnown), nil)
 		if !slices.ContainsFunc(a.all, a.isRival) {
 			return a, nil
@@ -185,8 +186,8 @@ func (c *chooser) recordFounder(own *raft.Status) {
 }
 
 // hasLeaseAt reports whether the member at an address has a lease that is not suspected.
-func hasLeaseAt(current *state, own *raft.Status, address string) bool {
-	return slices.ContainsFunc(current.Processes, func(p process) bool {
+func hasLeaseAt(current *roster.State, own *raft.Status, address string) bool {
+	return slices.ContainsFunc(current.Processes, func(p roster.Process) bool {
 		return !p.HasEnded && p.Suspicion == 0 &&
 			raftstatus.Member(own, p.Applicant.Member).GetAddress() == address
 	})

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/cluster/internal/topics"
 	"example.com/raftactor/internal/harness/sampletest"
 )
@@ -145,7 +146,7 @@ func (e *estate) awaitSubscribers(want ...string) {
 		return nil
 	})
 	var got []string
-	err := e.running()[0].provider.group().Read(e.Context(), func(s *state) {
+	err := e.running()[0].provider.group().Read(e.Context(), func(s *roster.State) {
 		for one := range s.Topics.All() {
 			got = append(got, one.Name)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.com/raftactor/cluster/internal/copies"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // The partitions are bootstrapped only when all founders have durable kinds. While the first
@@ -21,9 +22,10 @@ func (p *Provider) isDurable(v *view, kind string) bool {
 // an ordinary kind.
 func (p *Provider) isOrdinary(kind string) bool {
 	v := p.router.current()
-	return !p.isDurable(v, kind) && slices.ContainsFunc(v.Processes, func(other process) bool {
-		return other.hasKind(kind) && !other.HasEnded
-	})
+	return !p.isDurable(v, kind) && slices.ContainsFunc(v.Processes,
+		func(other roster.Process) bool {
+			return other.HasKind(kind) && !other.HasEnded
+		})
 }
 
 // staysOrdinary reports whether a kind has to stay ordinary for now, because the partitions are
@@ -35,9 +37,9 @@ func (p *Provider) staysOrdinary(v *view, kind string) bool {
 		return false
 	}
 	founders := p.options.founders()
-	return slices.ContainsFunc(v.Processes, func(other process) bool {
+	return slices.ContainsFunc(v.Processes, func(other roster.Process) bool {
 		isAwaited := isFounded || len(founders) == 0 || founders[other.Applicant.Member] != ""
-		return isAwaited && other.hasKind(kind) && !other.HasEnded
+		return isAwaited && other.HasKind(kind) && !other.HasEnded
 	})
 }
 
@@ -55,12 +57,12 @@ func (p *Provider) durableKinds() (kinds []string) {
 // withdrawSite removes this process's site (its entry in the catalog of durable grains) after a
 // rollback to a program without durable kinds. When the last site is gone, all kinds are ordinary
 // again.
-func (p *Provider) withdrawSite(ctx context.Context, g *group, address string) {
+func (p *Provider) withdrawSite(ctx context.Context, g *roster.Group, address string) {
 	if len(p.options.Durable) > 0 {
 		return
 	}
 	if plan := p.router.current().copies.PlanWithdrawal(address); plan != nil {
-		withdrawal := command{Op: opCatalog, Change: &copies.Change{Plan: plan}}
-		_, _ = propose(ctx, g, p.options.Lease/2, withdrawal) // retried if the site remains
+		withdrawal := roster.Command{Op: roster.OpCatalog, Change: &copies.Change{Plan: plan}}
+		_, _ = roster.Propose(ctx, g, p.options.Lease/2, withdrawal) // retried if the site remains
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/harness/sampletest"
 )
 
@@ -169,7 +170,7 @@ func TestADirectoryWithTheGrainsOfTwoClustersOpens(t *testing.T) {
 
 func storeGroup(t *testing.T, m *machine, name string) {
 	t.Helper()
-	v, err := raftactor.Open(m.System, name, m.options.Raft, apply)
+	v, err := raftactor.Open(m.System, name, m.options.Raft, roster.Apply)
 	if err == nil {
 		err = v.Close(t.Context())
 	}

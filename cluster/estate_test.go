@@ -18,6 +18,7 @@ import (
 	"example.com/raftactor/admin"
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/memlimit"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -45,7 +46,7 @@ type estate struct {
 
 	mu sync.Mutex // guards the nodes of the machines, and the fields below
 	// watched is the shard that must not have two owners.
-	watched shardID
+	watched roster.ShardID
 	// isSplit: two foundings may be unable to reach each other.
 	isSplit bool
 }
@@ -104,7 +105,7 @@ func (e *estate) newMachine(p *simtest.Process) *machine {
 func (e *estate) watchGrain(identity string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.watched = shardID{"k", shardOf(identity)}
+	e.watched = roster.ShardID{Kind: "k", Index: roster.ShardOf(identity)}
 }
 
 // watch looks at the shard of one grain, in all processes.

@@ -8,6 +8,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/internal/platform/oserror"
 )
@@ -20,7 +21,7 @@ const leasesUntilForgotten = 10
 // An expirer ends the leases of silent processes, while the local member leads. Its commands are
 // safe even if the member has lost the leadership meanwhile. One goroutine at a time uses it.
 type expirer struct {
-	group  *group
+	group  *roster.Group
 	router *router
 	logger *slog.Logger
 	// timeout limits each proposal.
@@ -28,7 +29,7 @@ type expirer struct {
 	// takesOverWhenRefused ends a suspected lease at once if the port of its process is closed.
 	takesOverWhenRefused bool
 
-	ended   clock.Stopwatch[epoch]
+	ended   clock.Stopwatch[roster.Epoch]
 	stalled clock.Stopwatch[progress]
 }
 
@@ -38,7 +39,7 @@ type progress struct{ member, match uint64 }
 // observe records which leases have ended, and which members lag. status is empty unless the local
 // member leads.
 func (e *expirer) observe(v *view, status *raft.Status) {
-	var ended []epoch
+	var ended []roster.Epoch
 	for _, p := range v.Processes {
 		if p.HasEnded {
 			ended = append(ended, p.Lease)
@@ -59,7 +60,7 @@ func (e *expirer) observe(v *view, status *raft.Status) {
 func (e *expirer) proposeDue(ctx context.Context, v *view, leader *raft.Status) {
 	for _, p := range v.Processes {
 		if c, ok := e.dueCommand(ctx, v, p, raftstatus.Member(leader, p.Applicant.Member)); ok {
-			_, err := propose(ctx, e.group, e.timeout, c)
+			_, err := roster.Propose(ctx, e.group, e.timeout, c)
 			e.logger.Info("proposed a change of a lease", "change", c.Op,
 				"process", p.Applicant.Address, "error", err)
 		}
@@ -69,23 +70,23 @@ func (e *expirer) proposeDue(ctx context.Context, v *view, leader *raft.Status) 
 // dueCommand returns the command that the leader should propose for a process, if any. member is
 // nil if the process's member was removed.
 func (e *expirer) dueCommand(
-	ctx context.Context, v *view, p process, member *raft.MemberInfo,
-) (c command, isDue bool) {
+	ctx context.Context, v *view, p roster.Process, member *raft.MemberInfo,
+) (c roster.Command, isDue bool) {
 	duration := p.Applicant.Duration
 	switch {
 	case p.HasEnded:
-		c.Op = opForget
-		isDue = p.hasLeft() && member == nil ||
+		c.Op = roster.OpForget
+		isDue = p.HasLeft() && member == nil ||
 			e.ended.Elapsed(p.Lease) > leasesUntilForgotten*duration
 	case p.Suspicion != 0:
-		c.Op, c.Suspicion = opExpire, p.Suspicion
+		c.Op, c.Suspicion = roster.OpExpire, p.Suspicion
 		isDue = v.suspicions.Elapsed(p.Suspicion) > duration ||
 			e.takesOverWhenRefused && e.hasExited(ctx, v, p)
 	case member == nil || member.Contact == raft.MemberInfo_UNREACHABLE:
-		c.Op, isDue = opSuspect, true
+		c.Op, isDue = roster.OpSuspect, true
 	default: // a member that answers but gets no entries cannot renew its lease
 		at := progress{member.Id, member.MatchIndex}
-		c.Op, isDue = opSuspect, e.stalled.Elapsed(at) > duration
+		c.Op, isDue = roster.OpSuspect, e.stalled.Elapsed(at) > duration
 		if isDue {
 			delete(e.stalled, at)
 		}
@@ -95,7 +96,7 @@ func (e *expirer) dueCommand(
 }
 
 // hasExited reports whether a process's port is closed, or belongs to a newer process.
-func (e *expirer) hasExited(ctx context.Context, v *view, p process) bool {
-	return v.isReplaced(p) ||
+func (e *expirer) hasExited(ctx context.Context, v *view, p roster.Process) bool {
+	return v.IsReplaced(p) ||
 		oserror.Is(e.router.knock(ctx, p.Applicant.Address, clock.Tick), syscall.ECONNREFUSED)
 }

@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 func TestALeaseExpiresAfterOneSuspicionHasLastedForItsDuration(t *testing.T) {
 	for name, c := range map[string]struct {
-		seen  epoch
+		seen  roster.Epoch
 		age   time.Duration
 		isDue bool
 	}{
@@ -17,9 +18,11 @@ func TestALeaseExpiresAfterOneSuspicionHasLastedForItsDuration(t *testing.T) {
 		"after the duration":   {2, 61 * time.Minute, true},
 		"after an earlier one": {1, 61 * time.Minute, false},
 	} {
-		p := process{Lease: 1, Suspicion: 2, Applicant: applicant{Duration: time.Hour}}
-		before := &view{suspicions: clock.Stopwatch[epoch]{c.seen: clock.Now() - c.age}}
-		v := before.next(&state{Processes: []process{p}})
+		p := roster.Process{
+			Lease: 1, Suspicion: 2, Applicant: roster.Applicant{Duration: time.Hour},
+		}
+		before := &view{suspicions: clock.Stopwatch[roster.Epoch]{c.seen: clock.Now() - c.age}}
+		v := before.next(&roster.State{Processes: []roster.Process{p}})
 		e := &expirer{timeout: time.Second} // the process's own duration counts
 		if _, got := e.dueCommand(t.Context(), v, p, nil); got != c.isDue {
 			t.Errorf("%s: got an expiry: %t, want %t", name, got, c.isDue)

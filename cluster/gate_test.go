@@ -11,6 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 func TestNoMessageStartsInACopyWhoseLeaseHasEnded(t *testing.T) {
@@ -149,7 +151,7 @@ func TestAnActorThatIsNoGrainHasNoToken(t *testing.T) {
 func TestAMovingShardServesAGrainThatWaitsForItsNeighbour(t *testing.T) {
 	t.Parallel()
 	neighbour := "h"
-	for i := 0; shardOf(neighbour) != shardOf("g"); i++ {
+	for i := 0; roster.ShardOf(neighbour) != roster.ShardOf("g"); i++ {
 		neighbour = fmt.Sprint("h", i)
 	}
 	var n *node
@@ -191,9 +193,9 @@ func TestAGrainThatHangsDoesNotKeepItsShard(t *testing.T) {
 func TestAShardWithoutTokensGetsANewEpoch(t *testing.T) {
 	t.Parallel()
 	n := startAll(t, founders(t, 1, patience), newKind(nil))[0]
-	since := n.provider.activator.spendTokens(shardID{"k", shardOf("g")})
+	since := n.provider.activator.spendTokens(roster.ShardID{Kind: "k", Index: roster.ShardOf("g")})
 	got := uint64(n.token(t, "g"))
-	if epochOf(got) <= since || got != epochOf(got).token(1) {
+	if roster.EpochOf(got) <= since || got != roster.EpochOf(got).Token(1) {
 		t.Errorf("got the token %d, want the first of an epoch after %d", got, since)
 	}
 }
@@ -232,5 +234,5 @@ func TestAMoveWaitsForTheChildThatHasARequest(t *testing.T) {
 func ignore(actor.Context) {}
 
 func (n *node) drainShardOf(identity string) {
-	n.provider.activator.beginMove(shardID{"k", shardOf(identity)})
+	n.provider.activator.beginMove(roster.ShardID{Kind: "k", Index: roster.ShardOf(identity)})
 }

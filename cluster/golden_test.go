@@ -10,13 +10,14 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // goldenToken is the last token that the cluster in cluster.zip has given.
 const goldenToken Token = 6917529027645276161
 
 // unpackGolden returns a copy of the store that 065d517 has written, and its state.
-func unpackGolden(t *testing.T) (store string, content *state) {
+func unpackGolden(t *testing.T) (store string, content *roster.State) {
 	t.Helper()
 	archive, err := zip.OpenReader("../persist/testdata/065d517/cluster.zip")
 	if err != nil {
@@ -45,11 +46,11 @@ func TestTheGoldenClusterIsReadWholeAndContinues(t *testing.T) {
 	store, want := unpackGolden(t)
 	o := founders(t, 1, 2*time.Second)[0]
 	o.Raft.Dir = store
-	g, err := raftactor.Open(quietSystem(t, addressOf(o)), "test", o.Raft, apply)
+	g, err := raftactor.Open(quietSystem(t, addressOf(o)), "test", o.Raft, roster.Apply)
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = g.Read(t.Context(), func(got *state) {
+	err = g.Read(t.Context(), func(got *roster.State) {
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}

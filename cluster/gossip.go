@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // strangerTime is how long gossip keeps the state of an actor system that this process has never
@@ -53,7 +54,7 @@ func (g *gossipPruner) prune(gossip *cluster.GossipState) {
 	}
 	var strangers []string
 	for id := range gossip.Members {
-		isPresent := func(p process) bool { return p.Applicant.System == id && !p.hasLeft() }
+		isPresent := func(p roster.Process) bool { return p.Applicant.System == id && !p.HasLeft() }
 		switch {
 		case id == g.cluster.ActorSystem.ID, slices.ContainsFunc(v.Processes, isPresent):
 		case g.cluster.Remote.BlockList().IsBlocked(id), g.strangers.Elapsed(id) > strangerTime:

@@ -1,16 +1,18 @@
 package raftcluster
 
+import "example.com/raftactor/cluster/internal/roster"
+
 // The methods in this file serve the tests of package raftcluster, which run whole clusters.
 
 // serves reports whether requests can start in a shard.
-func (act *activator) serves(id shardID) bool {
+func (act *activator) serves(id roster.ShardID) bool {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	return act.lease.isValid() && act.shards[id] != nil && !act.shards[id].isSealed
 }
 
 // beginMove begins the move of a shard, if this process owns it.
-func (act *activator) beginMove(id shardID) {
+func (act *activator) beginMove(id roster.ShardID) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	if s := act.shards[id]; s != nil {
@@ -19,17 +21,17 @@ func (act *activator) beginMove(id shardID) {
 }
 
 // isMoving reports whether the move of an owned shard has begun.
-func (act *activator) isMoving(id shardID) bool {
+func (act *activator) isMoving(id roster.ShardID) bool {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	return act.shards[id].move.hasBegun()
 }
 
 // spendTokens uses up the tokens of an owned shard, and returns the epoch of its ownership.
-func (act *activator) spendTokens(id shardID) epoch {
+func (act *activator) spendTokens(id roster.ShardID) roster.Epoch {
 	act.mu.Lock()
 	defer act.mu.Unlock()
-	act.shards[id].activations = activationsMax
+	act.shards[id].activations = roster.ActivationsMax
 	return act.shards[id].since
 }
 
@@ -38,6 +40,6 @@ func (act *activator) spendTokens(id shardID) epoch {
 func (act *activator) watchUnanswered(kind, identity string) (isAnyDue func() bool) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
-	id := shardID{kind, shardOf(identity)}
+	id := roster.ShardID{Kind: kind, Index: roster.ShardOf(identity)}
 	return act.shards[id].grains[identity].unanswered.isAnyDue
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/platform/idle"
 )
 
@@ -12,7 +13,7 @@ import (
 // has missed a message must not get the next one. All methods are safe for concurrent use.
 type lease struct {
 	// id is the epoch in which the group has granted the lease.
-	id epoch
+	id roster.Epoch
 	// until is the instant at which the lease expires, or zero once it has ended.
 	until atomic.Int64
 	// idle is nil outside a simulation. A simulation skips idle time, in which the lease is not
@@ -21,7 +22,7 @@ type lease struct {
 }
 
 // newLease returns a lease that expires at an instant.
-func newLease(id epoch, until clock.Instant) *lease {
+func newLease(id roster.Epoch, until clock.Instant) *lease {
 	l := &lease{id: id}
 	l.until.Store(int64(until))
 	return l

@@ -16,6 +16,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/simtest"
 )
@@ -87,8 +88,8 @@ func TestLeasesShardsMovesAndGrainsHaveMetrics(t *testing.T) {
 		got := collect(t, reader)
 		for name, want := range map[string]int64{
 			"lease.held": 1, "lease.lost": 1, "leases held": 2, "leases suspected": 0,
-			"shards": shardCount, "shards.moving k": 0, "shards.unowned k": 0,
-			"move.duration k": shardCount / 2,
+			"shards": roster.ShardCount, "shards.moving k": 0, "shards.unowned k": 0,
+			"move.duration k": roster.ShardCount / 2,
 			"grains k":        1, "grains.stuck k": 1, "grains.failing k": 0,
 			"problems": 2, // the other one is LONE_FOUNDER
 		} {

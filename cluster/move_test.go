@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -187,7 +188,7 @@ func TestAGrainWithEndlessWorkHasTimeForItsStop(t *testing.T) {
 				saved := make(chan bool, 1)
 				n = startAll(t, founders(t, 1, 0), newKind(handle, onStopping(func() {
 					time.Sleep(800 * time.Millisecond)
-					id := shardID{"k", shardOf("g")}
+					id := roster.ShardID{Kind: "k", Index: roster.ShardOf("g")}
 					saved <- n.provider.activator.serves(id) && n.isMoving("g")
 				})))[0]
 				if _, err := n.RequestFuture("g", "k", wrapperspb.String("never")); err != nil {
@@ -204,7 +205,7 @@ func TestAGrainWithEndlessWorkHasTimeForItsStop(t *testing.T) {
 }
 
 func (n *node) isMoving(identity string) bool {
-	return n.provider.activator.isMoving(shardID{"k", shardOf(identity)})
+	return n.provider.activator.isMoving(roster.ShardID{Kind: "k", Index: roster.ShardOf(identity)})
 }
 
 func TestShardsMoveInBatches(t *testing.T) {

@@ -20,6 +20,7 @@ import (
 
 	"example.com/raftactor"
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/harness/simtest"
 	raftremote "example.com/raftactor/remote"
 )
@@ -212,7 +213,8 @@ func TestAMemberThatBeginsToLeaveKeepsItsConnections(t *testing.T) {
 	})
 	time.Sleep(4 * clock.Tick) // the list gets both members
 	n.Remote.BlockList().Block(leaver.ID)
-	if _, err := n.provider.group().Propose(t.Context(), command{Op: opResume}); err != nil {
+	if _, err := n.provider.group().Propose(t.Context(),
+		roster.Command{Op: roster.OpResume}); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(4 * clock.Tick)

@@ -13,6 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 const (
@@ -85,7 +86,7 @@ func (r *reach) round(ctx context.Context, v *view) {
 	}
 	probes.Wait()
 	isContacted := r.router.isContacted.Swap(false)
-	if isContacted || isHeard.Load() || !r.isUnheard(ctx, r.witnesses(v.state)) {
+	if isContacted || isHeard.Load() || !r.isUnheard(ctx, r.witnesses(v.State)) {
 		r.misses.Store(0)
 	} else {
 		r.misses.Add(1)
@@ -98,12 +99,12 @@ func (r *reach) confirm(ctx context.Context, witnesses []string) bool {
 	return !r.isCutOff() && !r.isUnheard(ctx, witnesses)
 }
 
-func (r *reach) isWitness(p process) bool {
+func (r *reach) isWitness(p roster.Process) bool {
 	return !p.HasEnded && p.Suspicion == 0 && p.Applicant.Address != r.router.system.Address()
 }
 
 // witnesses returns the addresses of the other processes that should answer.
-func (r *reach) witnesses(s *state) (addresses []string) {
+func (r *reach) witnesses(s *roster.State) (addresses []string) {
 	for _, p := range s.Processes {
 		if r.isWitness(p) {
 			addresses = append(addresses, p.Applicant.Address)
@@ -149,7 +150,7 @@ func (r *reach) problems() (problems []string) {
 	v := r.router.current()
 	for _, lease := range slices.Sorted(maps.Keys(v.peers)) {
 		p := v.peers[lease]
-		if p.missedProbes.Load() >= missesMax && r.isWitness(*v.process(lease)) {
+		if p.missedProbes.Load() >= missesMax && r.isWitness(*v.Process(lease)) {
 			problems = append(problems, fmt.Sprintf("remoting does not reach the process at %s: %s",
 				p.activator.Address, remedy))
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
@@ -13,11 +14,11 @@ import (
 func (mgr *voterManager) removeMember(ctx context.Context, v *view, status *raft.Status) {
 	var chosen *raft.MemberInfo
 	for _, m := range status.Members {
-		hasLease := slices.ContainsFunc(v.Processes, func(p process) bool {
-			return p.isMember(m.Id) && !p.HasEnded
+		hasLease := slices.ContainsFunc(v.Processes, func(p roster.Process) bool {
+			return p.IsMember(m.Id) && !p.HasEnded
 		})
-		hasLeft := slices.ContainsFunc(v.Processes, func(p process) bool {
-			return p.isMember(m.Id) && p.hasLeft()
+		hasLeft := slices.ContainsFunc(v.Processes, func(p roster.Process) bool {
+			return p.IsMember(m.Id) && p.HasLeft()
 		})
 		isGone := !hasLease && (hasLeft || mgr.silent.Elapsed(m.Id) > mgr.leaseDuration)
 		isPreferred := chosen == nil || m.Contact == raft.MemberInfo_UNREACHABLE

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/platform/idle"
 )
 
@@ -25,7 +26,7 @@ type leaseUser interface {
 // A renewer acquires a lease for this process, renews it, and acquires a new one when it has ended.
 // During [renewer.run], other goroutines may use only isLeaving.
 type renewer struct {
-	group  *group
+	group  *roster.Group
 	router *router
 	user   leaseUser
 	logger *slog.Logger
@@ -36,7 +37,7 @@ type renewer struct {
 	mayJoin  func(context.Context) bool
 	isCutOff func() bool
 
-	applicant applicant // owned by run
+	applicant roster.Applicant // owned by run
 	// isLeaving is true once the process is closing, and must not acquire another lease.
 	isLeaving atomic.Bool
 }
@@ -50,8 +51,8 @@ func (r *renewer) run(ctx context.Context) {
 			continue
 		}
 		r.applicant.Attempt++
-		id, err := propose(ctx, r.group, r.applicant.Duration,
-			command{Op: opJoin, Applicant: new(r.applicant)})
+		id, err := roster.Propose(ctx, r.group, r.applicant.Duration,
+			roster.Command{Op: roster.OpJoin, Applicant: new(r.applicant)})
 		if err != nil {
 			r.onFailure(ctx, err)
 			continue
@@ -67,7 +68,7 @@ func (r *renewer) run(ctx context.Context) {
 
 // hold renews a lease until it ends or ctx is done. After hold has returned, no message starts
 // under that lease.
-func (r *renewer) hold(ctx context.Context, id epoch) {
+func (r *renewer) hold(ctx context.Context, id roster.Epoch) {
 	duration, gate := r.applicant.Duration, idle.FromContext(ctx)
 	var held *lease // nil until the first read
 	defer func() { held.end() }()
@@ -82,7 +83,8 @@ func (r *renewer) hold(ctx context.Context, id epoch) {
 		case own == nil || own.HasEnded:
 			return
 		case own.Suspicion != 0:
-			_, err := propose(ctx, r.group, duration/2, command{Op: opResume, Lease: id})
+			_, err := roster.Propose(ctx, r.group, duration/2,
+				roster.Command{Op: roster.OpResume, Lease: id})
 			if err != nil {
 				r.onFailure(ctx, err)
 			}
@@ -105,11 +107,11 @@ func (r *renewer) hold(ctx context.Context, id epoch) {
 // followReach gives up the lease's shards if remoting no longer reaches this process. When remoting
 // works again and the shards are gone, it returns false to end the lease, because a draining lease
 // never gets shards again.
-func (r *renewer) followReach(ctx context.Context, own *process) (keepsLease bool) {
+func (r *renewer) followReach(ctx context.Context, own *roster.Process) (keepsLease bool) {
 	isCutOff := r.isCutOff()
 	if isCutOff && !own.IsLeaving {
-		drain := command{Op: opDrain, Lease: own.Lease}
-		_, err := propose(ctx, r.group, r.applicant.Duration/2, drain)
+		drain := roster.Command{Op: roster.OpDrain, Lease: own.Lease}
+		_, err := roster.Propose(ctx, r.group, r.applicant.Duration/2, drain)
 		r.logger.Warn("remoting does not reach this process, so it hands its shards over",
 			"address", r.applicant.Address, "error", err)
 	}
@@ -118,11 +120,11 @@ func (r *renewer) followReach(ctx context.Context, own *process) (keepsLease boo
 }
 
 // read returns a copy of the process that holds the lease id, or nil. The read is linearizable.
-func (r *renewer) read(ctx context.Context, id epoch) (own *process, err error) {
+func (r *renewer) read(ctx context.Context, id roster.Epoch) (own *roster.Process, err error) {
 	ctx, cancel := context.WithTimeout(ctx, r.applicant.Duration/2)
 	defer cancel()
-	err = r.group.Read(ctx, func(s *state) {
-		if p := s.process(id); p != nil {
+	err = r.group.Read(ctx, func(s *roster.State) {
+		if p := s.Process(id); p != nil {
 			own = new(*p)
 		}
 	})

@@ -13,6 +13,7 @@ import (
 
 	"example.com/raftactor"
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -27,14 +28,15 @@ func (*idleUser) countShards() (all, queued int) { return 0, 0 }
 
 func TestASuspectedLeaseIsNotRenewed(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
-		r, held := startRenewer(t, time.Second, func(s *state, c command) (epoch, error) {
-			if c.Op == opResume {
-				return 0, errors.New("lost")
-			}
-			return apply(s, c)
-		})
+		r, held := startRenewer(t, time.Second,
+			func(s *roster.State, c roster.Command) (roster.Epoch, error) {
+				if c.Op == roster.OpResume {
+					return 0, errors.New("lost")
+				}
+				return roster.Apply(s, c)
+			})
 		if _, err := r.group.Propose(t.Context(),
-			command{Op: opSuspect, Lease: held.id}); err != nil {
+			roster.Command{Op: roster.OpSuspect, Lease: held.id}); err != nil {
 			t.Fatal(err)
 		}
 		if !clock.Poll(waitMax, func() bool { return !held.isValid() }) {
@@ -47,20 +49,21 @@ func TestALeaseLastsFromTheStartOfItsRead(t *testing.T) {
 	t.Parallel()
 	const duration = time.Hour
 	applying, proceed := make(chan struct{}), make(chan struct{})
-	r, held := startRenewer(t, duration, func(s *state, c command) (epoch, error) {
-		if c.Op == opDrain { // it holds up the read
+	r, held := startRenewer(t, duration, func(s *roster.State, c roster.Command) (roster.Epoch,
+		error) {
+		if c.Op == roster.OpDrain { // it holds up the read
 			applying <- struct{}{}
 			<-proceed
 		}
-		return apply(s, c)
+		return roster.Apply(s, c)
 	})
 	var got, limit clock.Instant
 	isEarly := clock.Poll(waitMax, func() bool {
 		// On a busy host, the read may begin after the pause.
 		before := held.until.Load()
-		go func() { _, _ = r.group.Propose(t.Context(), command{Op: opDrain}) }()
+		go func() { _, _ = r.group.Propose(t.Context(), roster.Command{Op: roster.OpDrain}) }()
 		<-applying
-		r.router.update(&state{})
+		r.router.update(&roster.State{})
 		time.Sleep(100 * time.Millisecond)
 		limit = clock.Now() + duration - duration/100
 		proceed <- struct{}{}
@@ -75,7 +78,8 @@ func TestALeaseLastsFromTheStartOfItsRead(t *testing.T) {
 
 // startRenewer runs a renewer without an expirer, and waits for its first lease.
 func startRenewer(
-	t *testing.T, duration time.Duration, apply func(*state, command) (epoch, error),
+	t *testing.T, duration time.Duration, apply func(*roster.State, roster.Command) (roster.Epoch,
+		error),
 ) (*renewer, *lease) {
 	var system *actor.ActorSystem
 	if w := simtest.Of(t); w != nil {
@@ -94,7 +98,7 @@ func startRenewer(
 		group: g, router: newRouter(system, nil), user: user,
 		logger: slog.New(slog.DiscardHandler), onLost: func() {},
 		mayJoin: func(context.Context) bool { return true }, isCutOff: func() bool { return false },
-		applicant: applicant{Duration: duration},
+		applicant: roster.Applicant{Duration: duration},
 	}
 	var running sync.WaitGroup
 	running.Go(func() { r.run(t.Context()) })

@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 	"github.com/asynkron/protoactor-go/remote"
 
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/platform/persystem"
 )
 
@@ -43,7 +44,7 @@ func newRouter(system *actor.ActorSystem, closed <-chan struct{}) *router {
 		system: system, plain: actor.NewRootContext(system, nil),
 		prefix: routerPrefix + system.ID + "/", closed: closed,
 	}
-	r.latest.Store((&view{}).next(&state{}))
+	r.latest.Store((&view{}).next(&roster.State{}))
 	system.EventStream.Subscribe(r.onEvent)
 	return r
 }
@@ -52,7 +53,7 @@ func newRouter(system *actor.ActorSystem, closed <-chan struct{}) *router {
 func (r *router) current() *view { return r.latest.Load() }
 
 // update publishes the view of a new state. Only one goroutine at a time may call it.
-func (r *router) update(s *state) {
+func (r *router) update(s *roster.State) {
 	former := r.current()
 	r.latest.Store(former.next(s))
 	close(former.replaced)
@@ -113,7 +114,7 @@ func (r *router) flush(ctx context.Context) {
 	var probes sync.WaitGroup
 	v := r.current()
 	for lease, p := range v.peers {
-		if v.process(lease).Suspicion == 0 && p.missedProbes.Load() < missesMax {
+		if v.Process(lease).Suspicion == 0 && p.missedProbes.Load() < missesMax {
 			probes.Go(func() { r.answers(ctx, p.activator) })
 		}
 	}
@@ -124,7 +125,7 @@ func (r *router) flush(ctx context.Context) {
 // vote. isKnown is false until the process has answered a probe.
 func (r *router) zoneOf(v *view, member uint64) (zone string, isKnown bool) {
 	for _, p := range slices.Backward(v.Processes) {
-		if !p.isMember(member) || p.HasEnded {
+		if !p.IsMember(member) || p.HasEnded {
 			continue
 		}
 		if p.Applicant.System == r.system.ID {

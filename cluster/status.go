@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // A Status is the cluster as one process sees it.
@@ -83,9 +85,9 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 	s := Status{Grains: p.countGrains(), Partitions: partitionsIn(v.copies)}
 	s.StoredBytes, s.StoredBytesMax = p.durable.Stored()
 	s.ScratchBytes = p.durable.ScratchBytes()
-	owned := map[epoch]int{}
+	owned := map[roster.Epoch]int{}
 	for _, name := range slices.Sorted(maps.Keys(v.Shards)) {
-		kind := KindStatus{Name: name, Shards: shardCount}
+		kind := KindStatus{Name: name, Shards: roster.ShardCount}
 		for _, placed := range v.Shards[name] {
 			owned[placed.Owner]++
 			if placed.Owner == 0 {
@@ -100,7 +102,7 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 		a := other.Applicant
 		status := ProcessStatus{
 			ID: other.Name, Address: a.Address, Member: a.Member, Kinds: slices.Clone(a.Kinds),
-			Lease: leaseStateOf(other), Token: Token(other.Lease.token(0)),
+			Lease: leaseStateOf(other), Token: Token(other.Lease.Token(0)),
 			Shards: owned[other.Lease],
 		}
 		if held != nil && held.id == other.Lease {
@@ -118,9 +120,9 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 
 func (p *Provider) countGrains() int { return p.activator.countGrains() + p.durable.CountGrains() }
 
-func leaseStateOf(p process) LeaseState {
+func leaseStateOf(p roster.Process) LeaseState {
 	switch {
-	case p.hasLeft():
+	case p.HasLeft():
 		return LeaseReleased
 	case p.HasEnded:
 		return LeaseExpired

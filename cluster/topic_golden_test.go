@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/cluster/internal/topics"
 	"example.com/raftactor/internal/harness/simtest"
 )
@@ -33,12 +34,12 @@ func TestTheGoldenSubscriptionsAreReadWhole(t *testing.T) {
 		if err := os.CopyFS(o.Dir, archive); err != nil {
 			t.Fatal(err)
 		}
-		g, err := raftactor.Open(w.System(), "test", o, apply)
+		g, err := raftactor.Open(w.System(), "test", o, roster.Apply)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var got []topics.Subscription
-		err = g.Read(t.Context(), func(s *state) { got = slices.Collect(s.Topics.All()) })
+		err = g.Read(t.Context(), func(s *roster.State) { got = slices.Collect(s.Topics.All()) })
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("got %v and %v, want %v", got, err, want)
 		}

@@ -8,6 +8,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/cluster/internal/topics"
 )
 
@@ -108,7 +109,7 @@ func (s *sweeper) findGone(
 
 // hasLease reports whether the process at an address of remoting has a lease, and so still runs.
 func (s *sweeper) hasLease(address string) bool {
-	return slices.ContainsFunc(s.router.current().Processes, func(p process) bool {
+	return slices.ContainsFunc(s.router.current().Processes, func(p roster.Process) bool {
 		return p.Applicant.Address == address && !p.HasEnded
 	})
 }

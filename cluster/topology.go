@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // A topology keeps Proto.Cluster's member list up to date. When the list drops a member, it closes
@@ -37,12 +38,12 @@ func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
 
 // update updates the member list to a view. It returns false if the update has to wait.
 func (t *topology) update(v *view) bool {
-	members := t.withLingering(membersIn(v.state))
+	members := t.withLingering(membersIn(v.State))
 	// Any update removes the members on remoting's block list, and gossip may block a member as soon
 	// as it begins to leave. Postpone the update while a blocked member still has to be listed.
 	if slices.ContainsFunc(members, func(m *cluster.Member) bool {
 		return t.cluster.Remote.BlockList().IsBlocked(m.Id) &&
-			t.cluster.MemberList.ContainsMemberID(m.Id) && !hasExpired(v.state, m.Id)
+			t.cluster.MemberList.ContainsMemberID(m.Id) && !hasExpired(v.State, m.Id)
 	}) {
 		return false
 	}
@@ -80,17 +81,17 @@ func silenceGossip(c *cluster.Cluster) {
 	c.ActorSystem.Root.Send(gossip, &cluster.ClusterTopology{})
 }
 
-func hasExpired(s *state, name string) bool {
-	return slices.ContainsFunc(s.Processes, func(p process) bool {
-		return p.Name == name && p.HasEnded && !p.hasLeft()
+func hasExpired(s *roster.State, name string) bool {
+	return slices.ContainsFunc(s.Processes, func(p roster.Process) bool {
+		return p.Name == name && p.HasEnded && !p.HasLeft()
 	})
 }
 
 // membersIn returns the members for Proto.Cluster's list. It includes the processes whose leases
 // have expired, because they may return.
-func membersIn(s *state) (members cluster.Members) {
+func membersIn(s *roster.State) (members cluster.Members) {
 	for _, p := range s.Processes {
-		if p.hasLeft() || s.isReplaced(p) {
+		if p.HasLeft() || s.IsReplaced(p) {
 			continue
 		}
 		// Member.Address joins the host and the port with a colon, so an IPv6 host must keep its

@@ -9,6 +9,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/copies"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // linger is how long a process that has left can still send and receive messages. Proto.Cluster's
@@ -17,12 +18,12 @@ const linger = time.Second
 
 // A view is a committed state as this process has seen it. It may be old, and never changes.
 type view struct {
-	*state
+	*roster.State
 	// peers contains a peer for each lease that has not ended.
-	peers map[epoch]*peer
+	peers map[roster.Epoch]*peer
 	// suspicions measures the time since this process first saw each suspicion, which is always
 	// after its commit.
-	suspicions clock.Stopwatch[epoch]
+	suspicions clock.Stopwatch[roster.Epoch]
 	// hasHad contains the kinds of this view and of all earlier views.
 	hasHad map[string]bool
 	// grownAt is the instant at which the last new peer appeared.
@@ -35,7 +36,7 @@ type view struct {
 
 // A peer is the process that holds a lease, as the destination of requests for the lease's shards.
 type peer struct {
-	lease epoch
+	lease roster.Epoch
 	// activator is the PID that receives the requests and the probes.
 	activator *actor.PID
 	// hasAnswered is true if the peer has answered a probe since its connection last broke.
@@ -49,12 +50,12 @@ type peer struct {
 }
 
 // next returns the view of a newer state. It closes gone for each peer whose lease has ended.
-func (v *view) next(s *state) *view {
+func (v *view) next(s *roster.State) *view {
 	next := &view{
-		state: s, peers: map[epoch]*peer{}, hasHad: map[string]bool{}, grownAt: v.grownAt,
+		State: s, peers: map[roster.Epoch]*peer{}, hasHad: map[string]bool{}, grownAt: v.grownAt,
 		replaced: make(chan struct{}),
 	}
-	next.copies = s.copiesView()
+	next.copies = s.CopiesView()
 	next.copies.Replaced = next.replaced
 	maps.Copy(next.hasHad, v.hasHad)
 	for kind := range s.Shards {
@@ -64,7 +65,7 @@ func (v *view) next(s *state) *view {
 	for _, kind := range next.copies.Catalog.Kinds() {
 		next.hasHad[kind] = true
 	}
-	var suspicions []epoch
+	var suspicions []roster.Epoch
 	for _, p := range s.Processes {
 		if p.HasEnded {
 			continue
@@ -80,9 +81,9 @@ func (v *view) next(s *state) *view {
 	}
 	next.suspicions = v.suspicions.Next(suspicions)
 	for lease, former := range v.peers {
-		switch p := s.process(lease); {
+		switch p := s.Process(lease); {
 		case next.peers[lease] != nil:
-		case p != nil && !p.hasLeft(): // the lease has expired
+		case p != nil && !p.HasLeft(): // the lease has expired
 			close(former.gone)
 		default: // the process has released its lease, and may still reply
 			time.AfterFunc(linger, func() { close(former.gone) })

@@ -5,21 +5,22 @@ import (
 	"testing/synctest"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // A caller may skip the states in which a process has drained and left.
 func TestRepliesAreAwaitedUnlessTheLeaseHasExpired(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for name, c := range map[string]struct {
-			after     []process
+			after     []roster.Process
 			isAwaited bool
 		}{
-			"expired":   {[]process{{Lease: 1, HasEnded: true}}, false},
-			"left":      {[]process{{Lease: 1, HasEnded: true, IsLeaving: true}}, true},
+			"expired":   {[]roster.Process{{Lease: 1, HasEnded: true}}, false},
+			"left":      {[]roster.Process{{Lease: 1, HasEnded: true, IsLeaving: true}}, true},
 			"forgotten": {nil, true},
 		} {
-			before := (&view{}).next(&state{Processes: []process{{Lease: 1}}})
-			before.next(&state{Processes: c.after}).next(&state{})
+			before := (&view{}).next(&roster.State{Processes: []roster.Process{{Lease: 1}}})
+			before.next(&roster.State{Processes: c.after}).next(&roster.State{})
 			began := clock.Now()
 			<-before.peers[1].gone
 			if got := clock.Now() > began; got != c.isAwaited {

@@ -7,13 +7,14 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // A voterManager promotes, demotes and removes the members of the cluster's group, while the local
 // member leads. Its changes are safe even if the member has lost the leadership meanwhile. One
 // goroutine at a time uses it.
 type voterManager struct {
-	group  *group
+	group  *roster.Group
 	router *router
 	logger *slog.Logger
 	// leaseDuration is the time after which a silent member without a lease counts as gone.

@@ -13,6 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // A request goes to the activator in the process that owns the grain's shard, and names the grain
@@ -78,7 +79,7 @@ func timingOf(request *actor.MessageEnvelope, c *cluster.Cluster) timing {
 
 // A destination is a grain, and the lease under which the caller expects it.
 type destination struct {
-	lease          epoch
+	lease          roster.Epoch
 	kind, identity string
 }
 
@@ -97,7 +98,7 @@ func parseDestination(text string) destination {
 	if leaseErr != nil || lengthErr != nil || length < 0 || length > len(names) {
 		return destination{}
 	}
-	return destination{epoch(lease), names[:length], names[length:]}
+	return destination{roster.Epoch(lease), names[:length], names[length:]}
 }
 
 // isRejection reports whether a reply, which may be in an envelope, is a rejection.

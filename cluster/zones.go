@@ -8,6 +8,7 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
@@ -39,8 +40,8 @@ type seat struct {
 // up to date, holds a lease, has a known zone, and may vote.
 func (mgr *voterManager) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo) (seat, bool) {
 	zone, isKnown := mgr.router.zoneOf(v, m.Id)
-	stays := slices.ContainsFunc(v.Processes, func(p process) bool {
-		return p.isMember(m.Id) && !p.HasEnded && !p.IsLeaving && p.Suspicion == 0
+	stays := slices.ContainsFunc(v.Processes, func(p roster.Process) bool {
+		return p.IsMember(m.Id) && !p.HasEnded && !p.IsLeaving && p.Suspicion == 0
 	})
 	return seat{m.Id, zone, m.Voter},
 		isKnown && stays && (m.Voter || zone != "") && raftstatus.IsUpToDate(leader, m)

@@ -1,4 +1,4 @@
-package raftcluster
+package roster
 
 import (
 	"crypto/sha256"
@@ -19,7 +19,7 @@ import (
 func TestIdentitiesKeepTheirGoldenShards(t *testing.T) {
 	var got []int
 	for _, identity := range []string{"", "a", "user-1", "user-2", "Zürich/\x00"} {
-		got = append(got, shardOf(identity))
+		got = append(got, ShardOf(identity))
 	}
 	if want := "[596 412 955 472 388]"; fmt.Sprint(got) != want {
 		t.Errorf("got the shards %v, want %s", got, want)
@@ -27,11 +27,11 @@ func TestIdentitiesKeepTheirGoldenShards(t *testing.T) {
 }
 
 func TestCommandsKeepTheirGoldenEffect(t *testing.T) {
-	s, log, sum := new(state), goldenLog{rand.NewPCG(1, 2)}, sha256.New()
+	s, log, sum := new(State), goldenLog{rand.NewPCG(1, 2)}, sha256.New()
 	for step := range 600 {
 		c := log.next(s)
 		c.Time = time.UnixMilli(int64(step / 3 * 5))
-		if _, err := apply(s, c); err != nil {
+		if _, err := Apply(s, c); err != nil {
 			t.Fatal(err)
 		}
 		if err := json.NewEncoder(sum).Encode(s); err != nil {
@@ -48,14 +48,14 @@ type goldenLog struct{ source *rand.PCG }
 
 func (l goldenLog) draw(count int) int { return int(l.source.Uint64() % uint64(count)) }
 
-func (l goldenLog) next(s *state) command {
-	all := []operation{
-		opJoin, opJoin, opResume, opResume, opRelease, opRelease, opRelease, opDrain, opLeave,
-		opSuspect, opExpire, opForget, opCatalog,
+func (l goldenLog) next(s *State) Command {
+	all := []Operation{
+		OpJoin, OpJoin, OpResume, OpResume, OpRelease, OpRelease, OpRelease, OpDrain, OpLeave,
+		OpSuspect, OpExpire, OpForget, OpCatalog,
 	}
-	c := command{Op: all[l.draw(len(all))]}
-	if c.Op == opJoin || len(s.Processes) == 0 {
-		return command{Op: opJoin, Applicant: &applicant{
+	c := Command{Op: all[l.draw(len(all))]}
+	if c.Op == OpJoin || len(s.Processes) == 0 {
+		return Command{Op: OpJoin, Applicant: &Applicant{
 			System: fmt.Sprint("s", l.draw(7)), Member: uint64(l.draw(20)),
 			Attempt: uint64(s.Epoch) / 50, IsReturning: l.draw(2) == 0,
 			Kinds: []string{"a", "b"}[l.draw(2):],
@@ -65,12 +65,12 @@ func (l goldenLog) next(s *state) command {
 	c.Lease, c.Suspicion = p.Lease, p.Suspicion
 	for _, kind := range p.Applicant.Kinds {
 		for i, shard := range s.Shards[kind] {
-			if c.Op == opRelease && shard.IsMoving {
-				c.Released = append(c.Released, ownership{shardID{kind, i}, shard.Since})
+			if c.Op == OpRelease && shard.IsMoving {
+				c.Released = append(c.Released, Ownership{ShardID{kind, i}, shard.Since})
 			}
 		}
 	}
-	if c.Op == opCatalog {
+	if c.Op == OpCatalog {
 		c.Change = l.change(s.Catalog, p.Applicant.System)
 	}
 	return c

@@ -1,4 +1,4 @@
-package raftcluster
+package roster
 
 import (
 	"slices"
@@ -8,36 +8,36 @@ import (
 	"example.com/raftactor/cluster/internal/topics"
 )
 
-// A state is the replicated state of the cluster's group. It lists processes, shards and the
+// A State is the replicated state of the cluster's group. It lists processes, shards and the
 // subscribers of topics, but no activations.
-type state struct {
-	// Epoch is the epoch of the last command, except for those of opTopics.
-	Epoch epoch
+type State struct {
+	// Epoch is the epoch of the last command, except for those of OpTopics.
+	Epoch Epoch
 	// Processes are in the order of their leases.
-	Processes []process
-	// Shards contains shardCount elements for each kind that a process has.
-	Shards map[string][]shard
+	Processes []Process
+	// Shards contains ShardCount elements for each kind that a process has.
+	Shards map[string][]Shard
 	// Catalog is nil without durable kinds.
 	Catalog *copies.Catalog `json:",omitzero"`
-	// Topics is empty in a copy from copyAfter. Only the topics read it, in their member's state.
+	// Topics is empty in a copy from CopyAfter. Only the topics read it, in their member's state.
 	Topics topics.Table `json:",omitzero"`
 }
 
-// A process is an actor system that has joined the cluster.
-type process struct {
-	Applicant applicant
+// A Process is an actor system that has joined the cluster.
+type Process struct {
+	Applicant Applicant
 	// Name is the ID in Proto.Cluster's list of members.
 	Name  string
-	Lease epoch
+	Lease Epoch
 	// Suspicion is the epoch in which the process came under suspicion, or zero. A suspected lease
 	// cannot be renewed.
-	Suspicion epoch
+	Suspicion Epoch
 	// IsLeaving means that the process gets no more shards. HasEnded means that its lease is over.
 	IsLeaving, HasEnded bool
 }
 
-// An applicant describes a process that asks for a lease.
-type applicant struct {
+// An Applicant describes a process that asks for a lease.
+type Applicant struct {
 	System string
 	// Attempt increases with each of the system's requests for a lease, so that a delayed request
 	// cannot end a newer lease.
@@ -55,36 +55,36 @@ type applicant struct {
 
 // join gives a process a new lease. The process has stopped using its previous lease, if it had
 // one.
-func (s *state) join(a applicant) {
-	isSame := func(p process) bool { return p.Applicant.System == a.System }
+func (s *State) join(a Applicant) {
+	isSame := func(p Process) bool { return p.Applicant.System == a.System }
 	former := slices.IndexFunc(s.Processes, isSame)
 	if former >= 0 && s.Processes[former].Applicant.Attempt >= a.Attempt {
 		return
 	}
-	s.Epoch = max(s.Epoch, epochOf(a.MinToken)+1)
-	joined := process{Applicant: a, Name: a.System, Lease: s.Epoch}
+	s.Epoch = max(s.Epoch, EpochOf(a.MinToken)+1)
+	joined := Process{Applicant: a, Name: a.System, Lease: s.Epoch}
 	if former >= 0 {
 		joined.Name = s.Processes[former].Name
 	} else if a.IsReturning { // Proto.Cluster has blocked the former name forever
 		joined.Name += "-" + s.Epoch.String()
 	}
-	s.remove(func(p process) bool { return isSame(p) || p.HasEnded && p.isMember(a.Member) })
+	s.remove(func(p Process) bool { return isSame(p) || p.HasEnded && p.IsMember(a.Member) })
 	// Suspect earlier processes with the same member ID. The leader would not, because it cannot
 	// distinguish a restarted member from its predecessor.
 	for i := range s.Processes {
-		if p := &s.Processes[i]; p.isMember(a.Member) && p.Suspicion == 0 {
+		if p := &s.Processes[i]; p.IsMember(a.Member) && p.Suspicion == 0 {
 			p.Suspicion = s.Epoch
 		}
 	}
 	s.Processes = append(s.Processes, joined)
 }
 
-func (s *state) remove(isRemoved func(process) bool) {
+func (s *State) remove(isRemoved func(Process) bool) {
 	s.Processes = slices.DeleteFunc(s.Processes, isRemoved)
 }
 
-// process returns the process with a lease, which may have ended, or nil.
-func (s *state) process(lease epoch) *process {
+// Process returns the process with a lease, which may have ended, or nil.
+func (s *State) Process(lease Epoch) *Process {
 	for i := range s.Processes {
 		if s.Processes[i].Lease == lease {
 			return &s.Processes[i]
@@ -93,11 +93,11 @@ func (s *state) process(lease epoch) *process {
 	return nil
 }
 
-// copyAfter returns a copy of the state, without Topics, that later commands do not change. To save
+// CopyAfter returns a copy of the state, without Topics, that later commands do not change. To save
 // memory, it shares the shards of each unchanged kind with an earlier copy.
-func (s *state) copyAfter(earlier *state) *state {
-	c := &state{
-		Epoch: s.Epoch, Processes: slices.Clone(s.Processes), Shards: map[string][]shard{},
+func (s *State) CopyAfter(earlier *State) *State {
+	c := &State{
+		Epoch: s.Epoch, Processes: slices.Clone(s.Processes), Shards: map[string][]Shard{},
 		Catalog: s.Catalog,
 	}
 	for kind, shards := range s.Shards {
@@ -108,24 +108,24 @@ func (s *state) copyAfter(earlier *state) *state {
 	return c
 }
 
-// minEpoch returns the epoch of the highest Options.MinToken among the processes. New tokens must
+// MinEpoch returns the epoch of the highest Options.MinToken among the processes. New tokens must
 // have a higher epoch.
-func (s *state) minEpoch() (least epoch) {
+func (s *State) MinEpoch() (least Epoch) {
 	for _, p := range s.Processes {
-		least = max(least, epochOf(p.Applicant.MinToken))
+		least = max(least, EpochOf(p.Applicant.MinToken))
 	}
 	return least
 }
 
-// isReplaced reports whether another process has joined later with the address of p.
-func (s *state) isReplaced(p process) bool {
-	return slices.ContainsFunc(s.Processes, func(other process) bool {
+// IsReplaced reports whether another process has joined later with the address of p.
+func (s *State) IsReplaced(p Process) bool {
+	return slices.ContainsFunc(s.Processes, func(other Process) bool {
 		return other.Lease > p.Lease && other.Applicant.Address == p.Applicant.Address
 	})
 }
 
-// copiesView returns the catalog of durable grains, together with the set of running processes.
-func (s *state) copiesView() copies.View {
+// CopiesView returns the catalog of durable grains, together with the set of running processes.
+func (s *State) CopiesView() copies.View {
 	v := copies.View{Running: map[string]bool{}}
 	if s.Catalog != nil {
 		v.Catalog = *s.Catalog
@@ -136,11 +136,11 @@ func (s *state) copiesView() copies.View {
 	return v
 }
 
-// isMember reports whether the process's member of the group has the given ID.
-func (p process) isMember(id uint64) bool { return p.Applicant.Member == id }
+// IsMember reports whether the process's member of the group has the given ID.
+func (p Process) IsMember(id uint64) bool { return p.Applicant.Member == id }
 
-// hasKind reports whether the process runs the ordinary grains of a kind.
-func (p process) hasKind(kind string) bool { return slices.Contains(p.Applicant.Kinds, kind) }
+// HasKind reports whether the process runs the ordinary grains of a kind.
+func (p Process) HasKind(kind string) bool { return slices.Contains(p.Applicant.Kinds, kind) }
 
-// hasLeft reports whether the process has released its lease.
-func (p process) hasLeft() bool { return p.IsLeaving && p.HasEnded }
+// HasLeft reports whether the process has released its lease.
+func (p Process) HasLeft() bool { return p.IsLeaving && p.HasEnded }

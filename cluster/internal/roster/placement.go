@@ -1,4 +1,4 @@
-package raftcluster
+package roster
 
 import (
 	"cmp"
@@ -6,50 +6,50 @@ import (
 	"slices"
 )
 
-// shardCount is the number of shards of a kind. It balances the grains to within 10 % across up to
-// 100 processes. All processes of a cluster must agree on it, and on shardOf.
-const shardCount = 1024
+// ShardCount is the number of shards of a kind. It balances the grains to within 10 % across up to
+// 100 processes. All processes of a cluster must agree on it, and on ShardOf.
+const ShardCount = 1024
 
-// A shard is the unit of placement: all grains of one kind whose identities have the same shardOf.
-type shard struct {
+// A Shard is the unit of placement: all grains of one kind whose identities have the same ShardOf.
+type Shard struct {
 	// Owner is the lease that owns the shard, or zero. Since is the epoch of the assignment.
-	Owner epoch `json:",omitzero"`
-	Since epoch `json:",omitzero"`
+	Owner Epoch `json:",omitzero"`
+	Since Epoch `json:",omitzero"`
 	// IsMoving asks the owner to stop the grains, and to release the shard.
 	IsMoving bool `json:",omitzero"`
 }
 
-// A shardID identifies a shard by its kind and its number.
-type shardID struct {
+// A ShardID identifies a shard by its kind and its number.
+type ShardID struct {
 	Kind  string
 	Index int
 }
 
-// An ownership identifies one assignment of a shard to a lease.
-type ownership struct {
-	Shard shardID
-	Since epoch
+// An Ownership identifies one assignment of a shard to a lease.
+type Ownership struct {
+	Shard ShardID
+	Since Epoch
 }
 
-// shardOf returns the shard of an identity. The hash is FNV-1a, with a final mixing step that
+// ShardOf returns the shard of an identity. The hash is FNV-1a, with a final mixing step that
 // spreads identities that differ only in their last bytes.
-func shardOf(identity string) int {
+func ShardOf(identity string) int {
 	hash := uint64(14695981039346656037)
 	for i := range len(identity) {
 		hash = (hash ^ uint64(identity[i])) * 1099511628211
 	}
 	hash = (hash ^ hash>>32) * 0x9e3779b97f4a7c15
-	return int(hash >> 32 % shardCount)
+	return int(hash >> 32 % ShardCount)
 }
 
 // release frees the shards that a lease has released, and assigns them again. It places only the
 // kinds of these shards, because nothing has changed for the other kinds.
-func (s *state) release(lease epoch, released []ownership) {
-	changed := map[string][]shard{}
+func (s *State) release(lease Epoch, released []Ownership) {
+	changed := map[string][]Shard{}
 	for _, o := range released {
 		shards, i := s.Shards[o.Shard.Kind], o.Shard.Index
 		if i >= 0 && i < len(shards) && shards[i].Owner == lease && shards[i].Since == o.Since {
-			shards[i], changed[o.Shard.Kind] = shard{}, shards
+			shards[i], changed[o.Shard.Kind] = Shard{}, shards
 		}
 	}
 	for kind, shards := range changed {
@@ -59,12 +59,12 @@ func (s *state) release(lease epoch, released []ownership) {
 
 // place assigns each shard an owner if possible, and starts the moves that balance the shards
 // across the processes.
-func (s *state) place() {
-	kinds := map[string][]shard{}
+func (s *State) place() {
+	kinds := map[string][]Shard{}
 	for _, p := range s.Processes {
 		for _, kind := range p.Applicant.Kinds {
 			if kinds[kind] = s.Shards[kind]; kinds[kind] == nil {
-				kinds[kind] = make([]shard, shardCount)
+				kinds[kind] = make([]Shard, ShardCount)
 			}
 		}
 	}
@@ -74,19 +74,19 @@ func (s *state) place() {
 	}
 }
 
-func (s *state) placeKind(kind string, shards []shard) {
+func (s *State) placeKind(kind string, shards []Shard) {
 	// load counts, for each process that may own shards, its shards that are not moving.
-	load, isAnySuspected := map[epoch]int{}, false
+	load, isAnySuspected := map[Epoch]int{}, false
 	for _, p := range s.Processes {
-		if p.hasKind(kind) && !p.IsLeaving && !p.HasEnded {
+		if p.HasKind(kind) && !p.IsLeaving && !p.HasEnded {
 			load[p.Lease] = 0
 			isAnySuspected = isAnySuspected || p.Suspicion != 0
 		}
 	}
 	for i := range shards {
-		switch owner := s.process(shards[i].Owner); {
+		switch owner := s.Process(shards[i].Owner); {
 		case owner == nil || owner.HasEnded:
-			shards[i] = shard{}
+			shards[i] = Shard{}
 		case owner.IsLeaving:
 			shards[i].IsMoving = true
 		case !shards[i].IsMoving:
@@ -101,28 +101,28 @@ func (s *state) placeKind(kind string, shards []shard) {
 
 // assign gives each shard without an owner to the process with the fewest shards. Suspected
 // processes get none.
-func (s *state) assign(shards []shard, load map[epoch]int) {
-	takers := slices.DeleteFunc(slices.Sorted(maps.Keys(load)), func(lease epoch) bool {
-		return s.process(lease).Suspicion != 0
+func (s *State) assign(shards []Shard, load map[Epoch]int) {
+	takers := slices.DeleteFunc(slices.Sorted(maps.Keys(load)), func(lease Epoch) bool {
+		return s.Process(lease).Suspicion != 0
 	})
 	for i := range shards {
 		if shards[i].Owner == 0 && len(takers) > 0 {
-			owner := slices.MinFunc(takers, func(a, b epoch) int { return load[a] - load[b] })
-			shards[i] = shard{Owner: owner, Since: s.Epoch}
+			owner := slices.MinFunc(takers, func(a, b Epoch) int { return load[a] - load[b] })
+			shards[i] = Shard{Owner: owner, Since: s.Epoch}
 			load[owner]++
 		}
 	}
 }
 
 // moveExcess marks shards as moving until no process keeps more than its fair share.
-func moveExcess(shards []shard, load map[epoch]int) {
-	owners := slices.SortedFunc(maps.Keys(load), func(a, b epoch) int {
+func moveExcess(shards []Shard, load map[Epoch]int) {
+	owners := slices.SortedFunc(maps.Keys(load), func(a, b Epoch) int {
 		return cmp.Or(load[b]-load[a], cmp.Compare(a, b))
 	})
-	excess := map[epoch]int{}
+	excess := map[Epoch]int{}
 	for rank, owner := range owners {
-		excess[owner] = load[owner] - shardCount/len(owners)
-		if rank < shardCount%len(owners) { // the fullest processes keep the remainder
+		excess[owner] = load[owner] - ShardCount/len(owners)
+		if rank < ShardCount%len(owners) { // the fullest processes keep the remainder
 			excess[owner]--
 		}
 	}
