@@ -14,6 +14,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/chain"
+	"example.com/raftactor/cluster/internal/routing"
 )
 
 func TestAGrainKeepsTheMailboxOfItsKind(t *testing.T) {
@@ -124,10 +125,10 @@ func activate(t *testing.T, held *lease, props *actor.Props) (*activation, <-cha
 	c.StartMember() // only a member has kinds
 	t.Cleanup(func() { c.Shutdown(false) })
 	act := newActivator(activatorConfig{
-		cluster: c, router: newRouter(system, nil), chains: new(chain.Tracker),
+		cluster: c, router: routing.NewRouter(system, nil), chains: new(chain.Tracker),
 	})
 	stopped := make(chan struct{})
-	grain := newActivation(act, destination{1, "k", "g"}, 1, held,
+	grain := newActivation(act, routing.Destination{Lease: 1, Kind: "k", Identity: "g"}, 1, held,
 		func(*actor.PID) { close(stopped) })
 	grain.start()
 	grain.open()

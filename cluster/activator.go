@@ -13,12 +13,13 @@ import (
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/chain"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 )
 
 // activatorConfig contains the parts of the provider that an [activator] uses.
 type activatorConfig struct {
 	cluster *cluster.Cluster
-	router  *router
+	router  *routing.Router
 	logger  *slog.Logger
 	chains  *chain.Tracker
 	// drainTimeout limits the move of a shard, and releaseTimeout the proposal of its release.
@@ -69,33 +70,33 @@ func newActivator(config activatorConfig) *activator {
 		activatorConfig: config, changed: make(chan struct{}, 1),
 		state: &roster.State{}, shards: map[roster.ShardID]*ownedShard{},
 	}
-	config.cluster.ActorSystem.ProcessRegistry.Add(act, activatorName)
+	config.cluster.ActorSystem.ProcessRegistry.Add(act, routing.ActivatorName)
 	return act
 }
 
 // SendUserMessage implements [actor.Process].
 func (act *activator) SendUserMessage(_ *actor.PID, message any) {
 	request, ok := message.(*actor.MessageEnvelope)
-	if !ok || act.router.serveTopics(request) || request.Sender == nil {
+	if !ok || act.router.ServeTopics(request) || request.Sender == nil {
 		return
 	}
 	system := act.cluster.ActorSystem
-	act.router.recordContact(request.Sender)
+	act.router.RecordContact(request.Sender)
 	grain, cause := act.find(request)
 	switch {
 	case grain == nil:
 		act.lastRejection.Store(int64(clock.Now()))
-		if !isRequest(request) && act.router.zone != "" {
+		if !routing.IsRequest(request) && act.router.Zone != "" {
 			request = &actor.MessageEnvelope{Sender: request.Sender}
-			request.SetHeader(zoneHeader, act.router.zone)
+			request.SetHeader(routing.ZoneHeader, act.router.Zone)
 		}
-		sendRejection(system, request, cause)
-	case wantsPID(request.Message):
+		routing.SendRejection(system, request, cause)
+	case routing.WantsPID(request.Message):
 		go func() {
 			if pid := grain.awaitPID(); pid != nil {
 				system.Root.Send(request.Sender, &cluster.ActivationResponse{Pid: pid})
 			} else {
-				sendRejection(system, request, grain.cause())
+				routing.SendRejection(system, request, grain.cause())
 			}
 		}()
 	default:
@@ -109,27 +110,27 @@ func (act *activator) SendUserMessage(_ *actor.PID, message any) {
 // ReceiveUnknown implements [protoremote.UnknownReceiver].
 func (act *activator) ReceiveUnknown(request *actor.MessageEnvelope, reason string) {
 	if request.Sender != nil {
-		request.SetHeader(undecodedHeader, reason)
-		sendRejection(act.cluster.ActorSystem, request, "")
+		request.SetHeader(routing.UndecodedHeader, reason)
+		routing.SendRejection(act.cluster.ActorSystem, request, "")
 	}
 }
 
 // find returns the activation for a request, and activates the grain if necessary. It returns nil
 // if the request must be rejected, together with the cause if the grain fails to start.
 func (act *activator) find(request *actor.MessageEnvelope) (grain *activation, cause string) {
-	to := parseDestination(request.GetHeader(destinationHeader))
-	id := roster.ShardID{Kind: to.kind, Index: roster.ShardOf(to.identity)}
+	to := routing.ParseDestination(request.GetHeader(routing.DestinationHeader))
+	id := roster.ShardID{Kind: to.Kind, Index: roster.ShardOf(to.Identity)}
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	s := act.shards[id]
-	if s == nil || s.isSealed || to.lease != act.lease.id {
+	if s == nil || s.isSealed || to.Lease != act.lease.id {
 		return nil, ""
 	}
-	grain = s.grains[to.identity]
+	grain = s.grains[to.Identity]
 	switch {
-	case s.move.hasBegun() && !s.move.admits(timingOf(request, act.cluster), grain != nil):
+	case s.move.hasBegun() && !s.move.admits(routing.TimingOf(request, act.cluster), grain != nil):
 		return nil, ""
-	case grain == nil && wantsPID(request.Message):
+	case grain == nil && routing.WantsPID(request.Message):
 		return act.activate(s, to, forPID)
 	case grain == nil:
 		return act.activate(s, to, forRequest)
@@ -143,7 +144,7 @@ func (act *activator) find(request *actor.MessageEnvelope) (grain *activation, c
 // has run out of tokens. While the grain backs off after a failed start, it returns nil and the
 // cause. The caller holds mu.
 func (act *activator) activate(
-	s *ownedShard, to destination, why purpose,
+	s *ownedShard, to routing.Destination, why purpose,
 ) (grain *activation, cause string) {
 	if s.activations == roster.ActivationsMax {
 		act.drain(s)
@@ -165,11 +166,11 @@ func (act *activator) activate(
 	if s.grains == nil {
 		s.grains = map[string]*activation{}
 	}
-	s.grains[to.identity] = a
+	s.grains[to.Identity] = a
 	a.move = s.move
 	go func() {
 		a.start()
-		act.onSpawn(to.kind, a.began)
+		act.onSpawn(to.Kind, a.began)
 		a.open()
 	}()
 	return a, ""
@@ -190,7 +191,7 @@ func (act *activator) onStopped(s *ownedShard, a *activation, why purpose) {
 // ended.
 func (act *activator) announce(event *cluster.ActivationTerminated) {
 	system := act.cluster.ActorSystem
-	for _, p := range act.router.current().Processes {
+	for _, p := range act.router.Current().Processes {
 		if !p.HasEnded && p.Suspicion == 0 && p.Applicant.Address != system.Address() {
 			system.Root.Send(actor.NewPID(p.Applicant.Address, "eventstream"), event)
 		}
@@ -208,7 +209,7 @@ func (act *activator) run(ctx context.Context, g *roster.Group, isCutOff func() 
 			if !isCutOff() {
 				// Let remoting send the ActivationTerminated events of the last batch first, or requests would
 				// queue behind them.
-				act.router.flush(ctx)
+				act.router.Flush(ctx)
 			}
 			act.beginBatch()
 		}
@@ -222,7 +223,9 @@ func (act *activator) activateSingletons() {
 	for _, grain := range act.singletons {
 		s := act.shards[roster.ShardID{Kind: grain.Kind, Index: roster.ShardOf(grain.Identity)}]
 		if s != nil && !s.move.hasBegun() && s.grains[grain.Identity] == nil {
-			to := destination{act.lease.id, grain.Kind, grain.Identity}
+			to := routing.Destination{
+				Lease: act.lease.id, Kind: grain.Kind, Identity: grain.Identity,
+			}
 			act.activate(s, to, forSingleton)
 		}
 	}

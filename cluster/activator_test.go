@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 )
 
 func TestAReleasedShardDoesNotReturn(t *testing.T) {
@@ -28,10 +29,11 @@ func TestAReleasedShardDoesNotReturn(t *testing.T) {
 
 	act.drain(act.shards[id])
 	act.shards[id].move.began -= act.drainTimeout / 4 // the time of brief activations
-	caller := timing{time.Minute, time.Second}
-	sender := actor.NewPID("", string(caller.appendTo(nil)))
+	caller := routing.Timing{Waited: time.Minute, Left: time.Second}
+	sender := actor.NewPID("", string(caller.AppendTo(nil)))
 	request := &actor.MessageEnvelope{Sender: sender}
-	request.SetHeader(destinationHeader, destination{held.id, "k", "g"}.String())
+	request.SetHeader(routing.DestinationHeader,
+		routing.Destination{Lease: held.id, Kind: "k", Identity: "g"}.String())
 	if grain, _ := act.find(request); grain != nil {
 		t.Error("a sealed shard has activated a grain")
 	}

@@ -13,6 +13,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
@@ -28,7 +29,7 @@ const (
 // chooserConfig describes a member to a [chooser].
 type chooserConfig struct {
 	group  *roster.Group
-	router *router
+	router *routing.Router
 	logger *slog.Logger
 	// latest receives each decision.
 	latest *atomic.Pointer[decision]
@@ -94,7 +95,7 @@ type chooser struct {
 // newChooser returns a chooser. The caller must call [chooser.run], which releases its resources.
 func newChooser(config chooserConfig) *chooser {
 	return &chooser{
-		chooserConfig: config, client: raft.NewClient(config.router.system),
+		chooserConfig: config, client: raft.NewClient(config.router.System),
 		founder: config.storedFounder,
 	}
 }
@@ -159,7 +160,7 @@ func (c *chooser) askContacts(ctx context.Context) (answers, error) {
 	c.recordFounder(own)
 	contacts := append(slices.Clone(c.contacts), c.founder)
 	if hasLeader(own) && c.newestLease().isValid() {
-		v := c.router.current()
+		v := c.router.Current()
 		isKnown := func(address string) bool { return hasLeaseAt(v.State, own, address) }
 		a := c.ask(ctx, own, slices.DeleteFunc(slices.Clone(contacts), isKnown), nil)
 		if !slices.ContainsFunc(a.all, a.isRival) {
@@ -243,7 +244,7 @@ func (c *chooser) addMembers(ctx context.Context, a answers) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.leaseDuration/2)
 	defer cancel()
-	client := raft.NewClient(c.router.system, c.memberAt(via.Address))
+	client := raft.NewClient(c.router.System, c.memberAt(via.Address))
 	defer client.Close()
 	for _, guest := range guests {
 		err := client.AddMember(ctx, raft.ID(guest.Id), guest.Address)

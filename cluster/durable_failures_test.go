@@ -219,7 +219,7 @@ func (e *estate) restartUntilBlamed(exits <-chan struct{}) []string {
 }
 
 func (e *estate) blamed() (identities []string) {
-	for _, p := range e.running()[0].provider.router.current().copies.Partitions {
+	for _, p := range e.running()[0].provider.router.Current().Copies.Partitions {
 		for _, f := range p.Host.Failures {
 			identities = append(identities, f.Identity)
 		}

@@ -77,7 +77,7 @@ func (m *durableMeter) collect(o metric.Observer, status Status) {
 		o.ObserveInt64(m.turns, all, kind)
 		o.ObserveInt64(m.discardedTurns, discarded, kind)
 	}
-	for k, copies := range p.router.current().copies.CountCopies() {
+	for k, copies := range p.router.Current().Copies.CountCopies() {
 		partition := metric.WithAttributes(m.meter.name, attribute.Int("partition", k))
 		o.ObserveInt64(m.copies, int64(copies), partition) // even without a leader
 		if u := p.durable.LeaderUsage(k); u != nil {

@@ -49,7 +49,7 @@ func TestNoStepOfADeploymentReportsStoredGrainsWithoutAKind(t *testing.T) {
 		e.call("ann", "add 1")
 		client := e.client()
 		stop := e.repeatUntilStop(50*time.Millisecond, func() {
-			problems := client.provider.router.current().copies.Problems(3)
+			problems := client.provider.router.Current().Copies.Problems(3)
 			if got := strings.Join(problems, "\n"); strings.Contains(got, "stored grains") {
 				e.Errorf("got the problems %q", got)
 			}

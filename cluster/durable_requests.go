@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable"
+	"example.com/raftactor/cluster/internal/routing"
 )
 
 // errNoPID is the result of Cluster.Get for a durable grain.
@@ -15,7 +16,7 @@ var errNoPID = errors.New("a durable grain has no PID to offer: use Cluster.Requ
 // beginDurable sends the request to the partition of a durable grain, instead of to the owner of a
 // shard.
 func (r *request) beginDurable() (err error) {
-	if wantsPID(r.message) {
+	if routing.WantsPID(r.message) {
 		return r.fail(ErrNotDelivered, errNoPID)
 	}
 	r.stopTimeout()

@@ -102,7 +102,7 @@ func TestGrainsAnswerWhileTheFirstDurableKindIsRolledOutAndBack(t *testing.T) {
 			e.deploy(next, canary)
 			canary.node.awaitProblem(e.T, "wait for their first start")
 			expectService()
-			if kinds := canary.node.provider.router.current().Catalog.Kinds(); len(kinds) > 0 {
+			if kinds := canary.node.provider.router.Current().Catalog.Kinds(); len(kinds) > 0 {
 				e.Errorf("a caller would take the kinds %q for durable", kinds)
 			}
 			end(canary)

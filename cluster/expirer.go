@@ -9,6 +9,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/internal/platform/oserror"
 )
@@ -22,7 +23,7 @@ const leasesUntilForgotten = 10
 // safe even if the member has lost the leadership meanwhile. One goroutine at a time uses it.
 type expirer struct {
 	group  *roster.Group
-	router *router
+	router *routing.Router
 	logger *slog.Logger
 	// timeout limits each proposal.
 	timeout time.Duration
@@ -38,7 +39,7 @@ type progress struct{ member, match uint64 }
 
 // observe records which leases have ended, and which members lag. status is empty unless the local
 // member leads.
-func (e *expirer) observe(v *view, status *raft.Status) {
+func (e *expirer) observe(v *routing.View, status *raft.Status) {
 	var ended []roster.Epoch
 	for _, p := range v.Processes {
 		if p.HasEnded {
@@ -57,7 +58,7 @@ func (e *expirer) observe(v *view, status *raft.Status) {
 
 // proposeDue proposes the suspicions, expiries and removals of leases that are due. leader is the
 // status of the local member.
-func (e *expirer) proposeDue(ctx context.Context, v *view, leader *raft.Status) {
+func (e *expirer) proposeDue(ctx context.Context, v *routing.View, leader *raft.Status) {
 	for _, p := range v.Processes {
 		if c, ok := e.dueCommand(ctx, v, p, raftstatus.Member(leader, p.Applicant.Member)); ok {
 			_, err := roster.Propose(ctx, e.group, e.timeout, c)
@@ -70,7 +71,7 @@ func (e *expirer) proposeDue(ctx context.Context, v *view, leader *raft.Status) 
 // dueCommand returns the command that the leader should propose for a process, if any. member is
 // nil if the process's member was removed.
 func (e *expirer) dueCommand(
-	ctx context.Context, v *view, p roster.Process, member *raft.MemberInfo,
+	ctx context.Context, v *routing.View, p roster.Process, member *raft.MemberInfo,
 ) (c roster.Command, isDue bool) {
 	duration := p.Applicant.Duration
 	switch {
@@ -80,7 +81,7 @@ func (e *expirer) dueCommand(
 			e.ended.Elapsed(p.Lease) > leasesUntilForgotten*duration
 	case p.Suspicion != 0:
 		c.Op, c.Suspicion = roster.OpExpire, p.Suspicion
-		isDue = v.suspicions.Elapsed(p.Suspicion) > duration ||
+		isDue = v.Suspicions.Elapsed(p.Suspicion) > duration ||
 			e.takesOverWhenRefused && e.hasExited(ctx, v, p)
 	case member == nil || member.Contact == raft.MemberInfo_UNREACHABLE:
 		c.Op, isDue = roster.OpSuspect, true
@@ -96,7 +97,7 @@ func (e *expirer) dueCommand(
 }
 
 // hasExited reports whether a process's port is closed, or belongs to a newer process.
-func (e *expirer) hasExited(ctx context.Context, v *view, p roster.Process) bool {
+func (e *expirer) hasExited(ctx context.Context, v *routing.View, p roster.Process) bool {
 	return v.IsReplaced(p) ||
-		oserror.Is(e.router.knock(ctx, p.Applicant.Address, clock.Tick), syscall.ECONNREFUSED)
+		oserror.Is(e.router.Knock(ctx, p.Applicant.Address, clock.Tick), syscall.ECONNREFUSED)
 }

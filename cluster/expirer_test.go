@@ -6,6 +6,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 )
 
 func TestALeaseExpiresAfterOneSuspicionHasLastedForItsDuration(t *testing.T) {
@@ -21,8 +22,10 @@ func TestALeaseExpiresAfterOneSuspicionHasLastedForItsDuration(t *testing.T) {
 		p := roster.Process{
 			Lease: 1, Suspicion: 2, Applicant: roster.Applicant{Duration: time.Hour},
 		}
-		before := &view{suspicions: clock.Stopwatch[roster.Epoch]{c.seen: clock.Now() - c.age}}
-		v := before.next(&roster.State{Processes: []roster.Process{p}})
+		before := &routing.View{
+			Suspicions: clock.Stopwatch[roster.Epoch]{c.seen: clock.Now() - c.age},
+		}
+		v := before.Next(&roster.State{Processes: []roster.Process{p}})
 		e := &expirer{timeout: time.Second} // the process's own duration counts
 		if _, got := e.dueCommand(t.Context(), v, p, nil); got != c.isDue {
 			t.Errorf("%s: got an expiry: %t, want %t", name, got, c.isDue)

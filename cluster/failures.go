@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/internal/platform/retry"
 )
 
@@ -38,8 +39,8 @@ type failure struct {
 }
 
 // pausing returns the cause of a grain's last failure while its backoff lasts, and otherwise "".
-func (f *failures) pausing(to destination) string {
-	if last, ok := f.byGrain[grainID{to.kind, to.identity}]; ok && clock.Now() < last.until {
+func (f *failures) pausing(to routing.Destination) string {
+	if last, ok := f.byGrain[grainID{to.Kind, to.Identity}]; ok && clock.Now() < last.until {
 		return last.cause
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/reenter"
 )
@@ -64,21 +65,21 @@ func (g *gate) InvokeUserMessage(message any) {
 	g.backlog--
 	isTurnAwaited := a.dequeue(message)
 	request, _ := message.(*actor.MessageEnvelope)
-	caller, isNew := timing{}, isRequest(request)
+	caller, isNew := routing.Timing{}, routing.IsRequest(request)
 	if isNew {
-		caller = timingOf(request, a.cluster)
+		caller = routing.TimingOf(request, a.cluster)
 	}
 	if g.isStopping || isNew && g.move.leavesToSuccessor(caller) || !a.mayRun() {
-		reject(a.cluster.ActorSystem, g.ctx.Self(), message, a.cause())
+		routing.Reject(a.cluster.ActorSystem, g.ctx.Self(), message, a.cause())
 		return
 	}
 	began := clock.Now()
 	if isNew {
 		// Remove the headers. The request now counts as having run, so if the grain forwards it, no
 		// other gate may reject it as not delivered.
-		delete(request.Header, destinationHeader)
-		delete(request.Header, awaitedHeader)
-		a.unanswered.add(request.Sender, began+caller.left)
+		delete(request.Header, routing.DestinationHeader)
+		delete(request.Header, routing.AwaitedHeader)
+		a.unanswered.add(request.Sender, began+caller.Left)
 		a.hasServed.Store(true)
 	}
 	if g.isStarting {
@@ -98,7 +99,7 @@ var _ reenter.Refuser = (*gate)(nil)
 func (g *gate) RefuseUserMessage(message any) {
 	g.backlog--
 	g.activation.dequeue(message)
-	reject(g.activation.cluster.ActorSystem, g.ctx.Self(), message, g.activation.cause())
+	routing.Reject(g.activation.cluster.ActorSystem, g.ctx.Self(), message, g.activation.cause())
 }
 
 // checkUnqueued is receiver middleware that checks the lease for the messages that bypass the
@@ -142,7 +143,7 @@ func (g *gate) InvokeSystemMessage(message any) {
 		if !mayRun {
 			g.stop()
 		}
-		if isRouter(m.Who) {
+		if routing.IsRouter(m.Who) {
 			g.activation.unanswered.cancel(m.Who)
 		} else if !g.hasStopped {
 			g.invoker.InvokeSystemMessage(message)
@@ -190,9 +191,9 @@ func (g *gate) endTurn() {
 func (g *gate) EscalateFailure(reason, message any) {
 	defer g.endTurn()
 	if !g.isStopping {
-		if g.activation.lastPanic.Store(new(causeText(reason))); g.isStarting {
+		if g.activation.lastPanic.Store(new(routing.CauseText(reason))); g.isStarting {
 			g.activation.failure.Store(g.activation.lastPanic.Load())
-		} else if caller := actor.UnwrapEnvelopeSender(message); isRouter(caller) {
+		} else if caller := actor.UnwrapEnvelopeSender(message); routing.IsRouter(caller) {
 			g.activation.unanswered.remove(caller)
 		}
 		g.invoker.EscalateFailure(reason, message)
@@ -236,7 +237,7 @@ func (g *gate) watchCallers() {
 		return
 	}
 	for _, caller := range g.activation.unanswered.unwatched() {
-		sendSystemMessage(g.ctx.ActorSystem(), caller, &actor.Watch{Watcher: g.ctx.Self()})
+		routing.SendSystemMessage(g.ctx.ActorSystem(), caller, &actor.Watch{Watcher: g.ctx.Self()})
 	}
 }
 
@@ -274,7 +275,7 @@ func (g *gate) watch(m *actor.Watch) {
 }
 
 func (g *gate) sendTerminated(watcher *actor.PID) {
-	sendSystemMessage(g.ctx.ActorSystem(), watcher, &actor.Terminated{Who: g.ctx.Self()})
+	routing.SendSystemMessage(g.ctx.ActorSystem(), watcher, &actor.Terminated{Who: g.ctx.Self()})
 }
 
 func (g *gate) finishIfRemoved() {

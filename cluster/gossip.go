@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 )
 
 // strangerTime is how long gossip keeps the state of an actor system that this process has never
@@ -22,14 +23,14 @@ const strangerTime = 10 * time.Second
 // check, which the gossip actor calls with them after each heartbeat. That actor owns the pruner.
 type gossipPruner struct {
 	cluster *cluster.Cluster
-	router  *router
+	router  *routing.Router
 	// strangers measures, by ID, how long each actor system has had a state without being in the
 	// cluster.
 	strangers clock.Stopwatch[string]
 }
 
 // pruneGossip installs a gossipPruner, unless the process is a client, which has no gossip.
-func pruneGossip(c *cluster.Cluster, r *router) {
+func pruneGossip(c *cluster.Cluster, r *routing.Router) {
 	if _, isRunning := c.ActorSystem.ProcessRegistry.GetLocal(c.Gossip.GossipActorName); !isRunning {
 		return
 	}
@@ -48,7 +49,7 @@ func newGossipCheck[M any, F ~func(*cluster.GossipState, M)](
 }
 
 func (g *gossipPruner) prune(gossip *cluster.GossipState) {
-	v := g.router.current()
+	v := g.router.Current()
 	if v.Epoch == 0 { // the members are not known
 		return
 	}

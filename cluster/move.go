@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/routing"
 )
 
 // A move is the period in which the grains of a shard finish their work and stop. Its methods
@@ -29,19 +30,19 @@ func (m move) workTime() time.Duration { return m.timeout - m.timeout/10 }
 // admits reports whether the moving shard accepts a new request. Each request prolongs the move, so
 // it is accepted only if its caller has already waited a while for the new owner. isActive is true
 // if the request's grain has an activation.
-func (m move) admits(p timing, isActive bool) bool {
+func (m move) admits(p routing.Timing, isActive bool) bool {
 	age := m.age()
-	p.waited = min(p.waited, age)
+	p.Waited = min(p.Waited, age)
 	if !isActive && age <= m.timeout/2 { // a draining grain may be calling this grain
-		return p.waited >= min((p.waited+p.left)/4, m.usualTime())
+		return p.Waited >= min((p.Waited+p.Left)/4, m.usualTime())
 	}
-	return p.waited >= p.left && age < m.workTime() && !m.endsWithin(p.left)
+	return p.Waited >= p.Left && age < m.workTime() && !m.endsWithin(p.Left)
 }
 
 // leavesToSuccessor reports whether a queued request should be rejected, to run at the new owner.
 // That is the case late in a move, if the move ends before the caller's timeout.
-func (m move) leavesToSuccessor(p timing) bool {
-	return m.hasBegun() && m.age() > m.timeout/2 && m.endsWithin(p.left)
+func (m move) leavesToSuccessor(p routing.Timing) bool {
+	return m.hasBegun() && m.age() > m.timeout/2 && m.endsWithin(p.Left)
 }
 
 func (m move) endsWithin(d time.Duration) bool { return m.age()+d > m.timeout }

@@ -23,13 +23,13 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	case !p.isReady() && !p.isMember():
 		return []string{fmt.Sprintf("no member of cluster %q has answered at %s",
 			p.cluster.Config.Name, strings.Join(p.options.contacts(), ", "))}
-	case !p.isReady() && !p.reach.isCutOff():
+	case !p.isReady() && !p.reach.IsCutOff():
 		problems = append(problems, "this process has no lease, so it runs no grains")
 	}
 	if d := p.decision.Load(); d != nil && d.problem != "" {
 		problems = append(problems, d.problem)
 	}
-	problems = append(problems, p.reach.problems()...)
+	problems = append(problems, p.reach.Problems()...)
 	if p.copies != nil {
 		problems = append(problems, p.copies.Problems(ctx)...)
 	}

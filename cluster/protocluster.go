@@ -84,7 +84,7 @@ func (c clusterContext[F]) RequestFuture(
 		return result, err
 	}
 	if _, isRoot := r.from.(*actor.RootContext); !isRoot { // an actor's context ends with its turn
-		r.from, r.keepsHeaders = c.router.plain, true
+		r.from, r.keepsHeaders = c.router.Plain, true
 	}
 	result = c.newFuture(system, max(r.deadline-clock.Now(), 0))
 	go func() {

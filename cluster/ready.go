@@ -16,7 +16,7 @@ import (
 // leader. Requests wait for all this by themselves. If ctx ends first, the error names the
 // problems.
 func (p *Provider) Ready(ctx context.Context) error {
-	for !p.isReady() || !p.router.current().copies.IsServing(len(p.durableKinds()) > 0) {
+	for !p.isReady() || !p.router.Current().Copies.IsServing(len(p.durableKinds()) > 0) {
 		if p.running.Err() != nil || !clock.Wait(ctx, clock.PollPause, nil) {
 			ask, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 			defer cancel()
@@ -43,12 +43,12 @@ func (p *Provider) isReady() bool {
 	if !p.isOpen() || p.running.Err() != nil {
 		return false
 	}
-	v := p.router.current()
+	v := p.router.Current()
 	held := p.activator.newestLease()
 	if !p.isMember() {
 		return v.Epoch != 0
 	}
-	return held.isValid() && v.peers[held.id] != nil && !p.reach.isCutOff()
+	return held.isValid() && v.Peers[held.id] != nil && !p.reach.IsCutOff()
 }
 
 func (p *Provider) whyNotOpen() error {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/cluster/internal/routing"
 )
 
 // simulated has the nodes in fake time, by their address of remoting. Remoting needs real ports, so
@@ -40,7 +42,7 @@ func (n *node) attachSimulated(t *testing.T) {
 	registry.RegisterAddressResolver(func(*actor.PID) (actor.Process, bool) {
 		return simulatedRemoting{from: n}, true
 	})
-	n.provider.reach.accepts = func(address string) bool { return n.reaches(address) != nil }
+	n.provider.reach.Accepts = func(address string) bool { return n.reaches(address) != nil }
 	simulated.Store(registry.Address, n)
 	t.Cleanup(func() { simulated.Delete(registry.Address) })
 }
@@ -81,7 +83,7 @@ func (r simulatedRemoting) deliver(pid *actor.PID, message any) {
 	if response, ok := message.(*cluster.ActivationResponse); ok {
 		message = &cluster.ActivationResponse{Pid: copyPID(response.Pid), Failed: response.Failed}
 	}
-	n.provider.router.plain.Send(copyPID(pid), message)
+	n.provider.router.Plain.Send(copyPID(pid), message)
 }
 
 func (r simulatedRemoting) SendSystemMessage(pid *actor.PID, message any) {
@@ -89,7 +91,7 @@ func (r simulatedRemoting) SendSystemMessage(pid *actor.PID, message any) {
 		if watch, ok := message.(*actor.Watch); ok {
 			message = &actor.Watch{Watcher: copyPID(watch.Watcher)}
 		}
-		sendSystemMessage(n.ActorSystem, copyPID(pid), message)
+		routing.SendSystemMessage(n.ActorSystem, copyPID(pid), message)
 	}
 }
 

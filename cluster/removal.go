@@ -6,12 +6,13 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
 // removeMember removes at most one member that has no lease, and has left or is silent. That frees
 // its vote for a new process. A member that returns adds itself again.
-func (mgr *voterManager) removeMember(ctx context.Context, v *view, status *raft.Status) {
+func (mgr *voterManager) removeMember(ctx context.Context, v *routing.View, status *raft.Status) {
 	var chosen *raft.MemberInfo
 	for _, m := range status.Members {
 		hasLease := slices.ContainsFunc(v.Processes, func(p roster.Process) bool {
@@ -51,7 +52,7 @@ func (mgr *voterManager) hasReplacement(ctx context.Context, status *raft.Status
 		if m.Voter || !raftstatus.IsUpToDate(status, m) {
 			return false
 		}
-		if _, isReliable := mgr.seatOf(mgr.router.current(), status, m); isReliable {
+		if _, isReliable := mgr.seatOf(mgr.router.Current(), status, m); isReliable {
 			return true // moveVote promotes it
 		}
 		own, _ := mgr.group.MemberStatus(ctx, m.Id) // a silent learner cannot replace a voter

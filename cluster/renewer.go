@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/internal/platform/idle"
 )
 
@@ -27,7 +28,7 @@ type leaseUser interface {
 // During [renewer.run], other goroutines may use only isLeaving.
 type renewer struct {
 	group  *roster.Group
-	router *router
+	router *routing.Router
 	user   leaseUser
 	logger *slog.Logger
 	// onLost is called when a lease has ended, unless the process is closing.
@@ -73,7 +74,7 @@ func (r *renewer) hold(ctx context.Context, id roster.Epoch) {
 	var held *lease // nil until the first read
 	defer func() { held.end() }()
 	for ctx.Err() == nil && (held == nil || held.isValid()) {
-		replaced := r.router.current().replaced
+		replaced := r.router.Current().Replaced
 		until := leaseTime(gate) + duration - duration/100 // 1 % less: the leader's clock may be fast
 		own, err := r.read(ctx, id)
 		switch {

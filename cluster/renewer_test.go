@@ -14,6 +14,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -63,7 +64,7 @@ func TestALeaseLastsFromTheStartOfItsRead(t *testing.T) {
 		before := held.until.Load()
 		go func() { _, _ = r.group.Propose(t.Context(), roster.Command{Op: roster.OpDrain}) }()
 		<-applying
-		r.router.update(&roster.State{})
+		r.router.Update(&roster.State{})
 		time.Sleep(100 * time.Millisecond)
 		limit = clock.Now() + duration - duration/100
 		proceed <- struct{}{}
@@ -95,7 +96,7 @@ func startRenewer(
 		t.Fatal(err)
 	}
 	r := &renewer{
-		group: g, router: newRouter(system, nil), user: user,
+		group: g, router: routing.NewRouter(system, nil), user: user,
 		logger: slog.New(slog.DiscardHandler), onLost: func() {},
 		mayJoin: func(context.Context) bool { return true }, isCutOff: func() bool { return false },
 		applicant: roster.Applicant{Duration: duration},

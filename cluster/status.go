@@ -80,9 +80,9 @@ func (p *Provider) Status(ctx context.Context) Status {
 }
 
 func (p *Provider) status(ctx context.Context, grains checkup) Status {
-	v := p.router.current()
+	v := p.router.Current()
 	held := p.activator.newestLease()
-	s := Status{Grains: p.countGrains(), Partitions: partitionsIn(v.copies)}
+	s := Status{Grains: p.countGrains(), Partitions: partitionsIn(v.Copies)}
 	s.StoredBytes, s.StoredBytesMax = p.durable.Stored()
 	s.ScratchBytes = p.durable.ScratchBytes()
 	owned := map[roster.Epoch]int{}
@@ -108,13 +108,13 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 		if held != nil && held.id == other.Lease {
 			status.Remaining = held.remaining()
 		} else if status.Lease == LeaseSuspected {
-			status.Remaining = max(a.Duration-v.suspicions.Elapsed(other.Suspicion), 0)
+			status.Remaining = max(a.Duration-v.Suspicions.Elapsed(other.Suspicion), 0)
 		}
 		s.Processes = append(s.Processes, status)
 	}
 	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options), grains.problems(),
-		v.copies.Problems(len(p.options.founders())))
-	s.Notes = slices.Concat(p.ownNotes(ctx), v.copies.Notes())
+		v.Copies.Problems(len(p.options.founders())))
+	s.Notes = slices.Concat(p.ownNotes(ctx), v.Copies.Notes())
 	return s
 }
 

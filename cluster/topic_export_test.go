@@ -19,4 +19,4 @@ func CountSubscriptions(ctx context.Context, p *Provider) (count int, err error)
 }
 
 // CurrentView returns a value that differs for each view.
-func CurrentView(p *Provider) <-chan struct{} { return p.router.current().replaced }
+func CurrentView(p *Provider) <-chan struct{} { return p.router.Current().Replaced }

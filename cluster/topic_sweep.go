@@ -9,6 +9,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/cluster/internal/topics"
 )
 
@@ -32,7 +33,7 @@ type sweeper struct {
 func (s *sweeper) run(ctx context.Context) {
 	for clock.Wait(ctx, sweepPause, nil) {
 		status, err := s.group().Status(ctx)
-		if err != nil || status.Role != raft.Status_LEADER || s.reach.isCutOff() {
+		if err != nil || status.Role != raft.Status_LEADER || s.reach.IsCutOff() {
 			s.silent = nil
 			continue
 		}
@@ -85,14 +86,14 @@ func (s *sweeper) findGone(
 	for address, actors := range byAddress {
 		wasSilent := slices.Contains(silent, address)
 		calls.Go(func() {
-			answer, hasAnswered := roll{}, false
+			answer, hasAnswered := routing.Roll{}, false
 			if !wasSilent {
-				answer, hasAnswered = s.router.callRoll(ctx, address, actors)
+				answer, hasAnswered = s.router.CallRoll(ctx, address, actors)
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			if hasAnswered {
-				gone = append(gone, answer.gone(actors)...)
+				gone = append(gone, answer.Gone(actors)...)
 				return
 			}
 			if !wasSilent {
@@ -109,7 +110,7 @@ func (s *sweeper) findGone(
 
 // hasLease reports whether the process at an address of remoting has a lease, and so still runs.
 func (s *sweeper) hasLease(address string) bool {
-	return slices.ContainsFunc(s.router.current().Processes, func(p roster.Process) bool {
+	return slices.ContainsFunc(s.router.Current().Processes, func(p roster.Process) bool {
 		return p.Applicant.Address == address && !p.HasEnded
 	})
 }

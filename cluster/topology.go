@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 )
 
 // A topology keeps Proto.Cluster's member list up to date. When the list drops a member, it closes
@@ -25,19 +26,19 @@ type topology struct {
 
 // publishTopology updates the member list until ctx is done. It needs its own goroutine, because
 // the list calls the application's event handlers.
-func publishTopology(ctx context.Context, c *cluster.Cluster, r *router) {
+func publishTopology(ctx context.Context, c *cluster.Cluster, r *routing.Router) {
 	pruneGossip(c, r)
 	t := &topology{cluster: c}
-	var published *view
-	for v := r.current(); clock.Wait(ctx, clock.Tick, v.replaced) && !c.ActorSystem.IsStopped(); {
-		if v = r.current(); v.Epoch != 0 && (v != published || len(t.missing) > 0) && t.update(v) {
+	var published *routing.View
+	for v := r.Current(); clock.Wait(ctx, clock.Tick, v.Replaced) && !c.ActorSystem.IsStopped(); {
+		if v = r.Current(); v.Epoch != 0 && (v != published || len(t.missing) > 0) && t.update(v) {
 			published = v
 		}
 	}
 }
 
 // update updates the member list to a view. It returns false if the update has to wait.
-func (t *topology) update(v *view) bool {
+func (t *topology) update(v *routing.View) bool {
 	members := t.withLingering(membersIn(v.State))
 	// Any update removes the members on remoting's block list, and gossip may block a member as soon
 	// as it begins to leave. Postpone the update while a blocked member still has to be listed.
@@ -55,8 +56,8 @@ func (t *topology) update(v *view) bool {
 	return true
 }
 
-// withLingering adds the members that have left less than linger ago, unless a different member has
-// taken their address.
+// withLingering adds the members that have left less than routing.Linger ago, unless a different
+// member has taken their address.
 func (t *topology) withLingering(members cluster.Members) cluster.Members {
 	var missing []string
 	for _, former := range t.listed {
@@ -65,7 +66,7 @@ func (t *topology) withLingering(members cluster.Members) cluster.Members {
 		}) {
 			continue
 		}
-		if missing = append(missing, former.Id); t.missing.Elapsed(former.Id) < linger {
+		if missing = append(missing, former.Id); t.missing.Elapsed(former.Id) < routing.Linger {
 			members = append(members, former)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 )
 
 // A voterManager promotes, demotes and removes the members of the cluster's group, while the local
@@ -15,7 +16,7 @@ import (
 // goroutine at a time uses it.
 type voterManager struct {
 	group  *roster.Group
-	router *router
+	router *routing.Router
 	logger *slog.Logger
 	// leaseDuration is the time after which a silent member without a lease counts as gone.
 	leaseDuration   time.Duration
@@ -44,7 +45,7 @@ func (mgr *voterManager) observe(status *raft.Status) {
 
 // proposeDue changes at most one vote, and removes at most one member. leader is the status of the
 // local member.
-func (mgr *voterManager) proposeDue(ctx context.Context, v *view, leader *raft.Status) {
+func (mgr *voterManager) proposeDue(ctx context.Context, v *routing.View, leader *raft.Status) {
 	mgr.moveVote(ctx, v, leader)
 	mgr.logZoneNotes(leader)
 	mgr.removeMember(ctx, v, leader)

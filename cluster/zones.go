@@ -9,6 +9,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
@@ -38,8 +39,10 @@ type seat struct {
 
 // seatOf returns the seat of a member, and reports whether the leader can rely on the member: it is
 // up to date, holds a lease, has a known zone, and may vote.
-func (mgr *voterManager) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo) (seat, bool) {
-	zone, isKnown := mgr.router.zoneOf(v, m.Id)
+func (mgr *voterManager) seatOf(
+	v *routing.View, leader *raft.Status, m *raft.MemberInfo,
+) (seat, bool) {
+	zone, isKnown := mgr.router.ZoneOf(v, m.Id)
 	stays := slices.ContainsFunc(v.Processes, func(p roster.Process) bool {
 		return p.IsMember(m.Id) && !p.HasEnded && !p.IsLeaving && p.Suspicion == 0
 	})
@@ -49,7 +52,7 @@ func (mgr *voterManager) seatOf(v *view, leader *raft.Status, m *raft.MemberInfo
 
 // seats returns the seats of the leader, the other voters, and the reliable learners, in this
 // order. It returns nil if any voter is not reliable.
-func (mgr *voterManager) seats(v *view, leader *raft.Status) []seat {
+func (mgr *voterManager) seats(v *routing.View, leader *raft.Status) []seat {
 	var voters, learners []seat
 	for _, m := range leader.Members {
 		switch next, isReliable := mgr.seatOf(v, leader, m); {
@@ -68,7 +71,7 @@ func (mgr *voterManager) seats(v *view, leader *raft.Status) []seat {
 }
 
 // moveVote promotes or demotes one member, if that spreads the voters better across the zones.
-func (mgr *voterManager) moveVote(ctx context.Context, v *view, leader *raft.Status) {
+func (mgr *voterManager) moveVote(ctx context.Context, v *routing.View, leader *raft.Status) {
 	fewest := votersMin
 	if mgr.prefersFive {
 		fewest = votersMax
@@ -81,7 +84,7 @@ func (mgr *voterManager) moveVote(ctx context.Context, v *view, leader *raft.Sta
 	mgr.misplaced = nil
 	ctx, cancel := context.WithTimeout(ctx, mgr.leaseDuration/2)
 	defer cancel()
-	client := raft.NewClient(mgr.router.system, mgr.group.PID())
+	client := raft.NewClient(mgr.router.System, mgr.group.PID())
 	defer client.Close()
 	change := client.Promote
 	if next.isVoter {
@@ -146,10 +149,10 @@ func vitalZones(voters []seat) []string {
 // zoneNotes returns a note for each zone whose loss would stop the group, unless the group has a
 // single voter. These are notes and not problems, because a deployment may have only one or two
 // zones.
-func zoneNotes(r *router, status *raft.Status) (notes []string) {
+func zoneNotes(r *routing.Router, status *raft.Status) (notes []string) {
 	var voters []seat
 	for _, m := range raftstatus.Voters(status) {
-		zone, _ := r.zoneOf(r.current(), m.Id)
+		zone, _ := r.ZoneOf(r.Current(), m.Id)
 		voters = append(voters, seat{m.Id, zone, true})
 	}
 	if len(voters) == 1 {

@@ -1,4 +1,4 @@
-package raftcluster
+package routing
 
 import (
 	"testing"
@@ -19,10 +19,10 @@ func TestRepliesAreAwaitedUnlessTheLeaseHasExpired(t *testing.T) {
 			"left":      {[]roster.Process{{Lease: 1, HasEnded: true, IsLeaving: true}}, true},
 			"forgotten": {nil, true},
 		} {
-			before := (&view{}).next(&roster.State{Processes: []roster.Process{{Lease: 1}}})
-			before.next(&roster.State{Processes: c.after}).next(&roster.State{})
+			before := (&View{}).Next(&roster.State{Processes: []roster.Process{{Lease: 1}}})
+			before.Next(&roster.State{Processes: c.after}).Next(&roster.State{})
 			began := clock.Now()
-			<-before.peers[1].gone
+			<-before.Peers[1].Gone
 			if got := clock.Now() > began; got != c.isAwaited {
 				t.Errorf("%s: got a wait: %t, want %t", name, got, c.isAwaited)
 			}

@@ -1,4 +1,4 @@
-package raftcluster
+package routing
 
 import (
 	"context"
@@ -17,13 +17,13 @@ import (
 )
 
 const (
-	// probeTimeout is the timeout of a probe, and also the pause between two rounds of probes.
-	probeTimeout = time.Second
+	// ProbeTimeout is the timeout of a probe, and also the pause between two rounds of probes.
+	ProbeTimeout = time.Second
 	// missesMax is the number of consecutive failed rounds after which remoting counts as broken.
 	missesMax = 3
 )
 
-// A reach probes the other processes to find out whether remoting works. Remoting may use different
+// A Reach probes the other processes to find out whether remoting works. Remoting may use different
 // ports and addresses than the Raft group, so a process can hold a lease and still receive no
 // requests. All methods are safe for concurrent use.
 //
@@ -31,25 +31,25 @@ const (
 // fault. This process considers itself cut off if it has several peers and none answers. With only
 // one peer, it considers itself cut off if the peer does not answer although its port accepts
 // connections.
-type reach struct {
-	router *router
-	// accepts reports whether a port accepts connections.
-	accepts func(address string) bool
-	// isLed reports whether the group works. If it does not, its state may list peers that no
+type Reach struct {
+	Router *Router
+	// Accepts reports whether a port accepts connections.
+	Accepts func(address string) bool
+	// IsLed reports whether the group works. If it does not, its state may list peers that no
 	// longer exist.
-	isLed func() bool
+	IsLed func() bool
 	// misses counts the consecutive rounds that have found this process cut off.
 	misses atomic.Int64
 }
 
-// isCutOff reports whether remoting has stopped reaching this process.
-func (r *reach) isCutOff() bool { return r.misses.Load() >= missesMax }
+// IsCutOff reports whether remoting has stopped reaching this process.
+func (r *Reach) IsCutOff() bool { return r.misses.Load() >= missesMax }
 
-// run probes the other processes until ctx is done.
-func (r *reach) run(ctx context.Context) {
-	for clock.Wait(ctx, probeTimeout, nil) {
-		if r.isLed() {
-			r.round(ctx, r.router.current())
+// Run probes the other processes until ctx is done.
+func (r *Reach) Run(ctx context.Context) {
+	for clock.Wait(ctx, ProbeTimeout, nil) {
+		if r.IsLed() {
+			r.round(ctx, r.Router.Current())
 		} else {
 			r.misses.Store(0)
 		}
@@ -58,53 +58,53 @@ func (r *reach) run(ctx context.Context) {
 
 // round probes one random peer, and all peers that have not answered yet or have missed their last
 // probe.
-func (r *reach) round(ctx context.Context, v *view) {
-	var peers []*peer
+func (r *Reach) round(ctx context.Context, v *View) {
+	var peers []*Peer
 	for _, p := range v.Processes {
 		if r.isWitness(p) {
-			peers = append(peers, v.peers[p.Lease])
+			peers = append(peers, v.Peers[p.Lease])
 		}
 	}
 	chosen := rand.N(max(len(peers), 1))
 	var probes sync.WaitGroup
 	var isHeard atomic.Bool
 	for i, p := range peers {
-		isKnown := p.hasAnswered.Load() && p.zone.Load() != nil
+		isKnown := p.HasAnswered.Load() && p.zone.Load() != nil
 		if i == chosen || !isKnown || p.missedProbes.Load() > 0 {
 			probes.Go(func() {
-				zone, hasAnswered := r.router.askForZone(ctx, p.activator)
+				zone, hasAnswered := r.Router.askForZone(ctx, p.Activator)
 				if !hasAnswered {
 					p.missedProbes.Add(1)
 					return
 				}
 				p.zone.Store(&zone)
 				p.missedProbes.Store(0)
-				p.hasAnswered.Store(true)
+				p.HasAnswered.Store(true)
 				isHeard.Store(true)
 			})
 		}
 	}
 	probes.Wait()
-	isContacted := r.router.isContacted.Swap(false)
-	if isContacted || isHeard.Load() || !r.isUnheard(ctx, r.witnesses(v.State)) {
+	isContacted := r.Router.isContacted.Swap(false)
+	if isContacted || isHeard.Load() || !r.isUnheard(ctx, r.Witnesses(v.State)) {
 		r.misses.Store(0)
 	} else {
 		r.misses.Add(1)
 	}
 }
 
-// confirm probes the witnesses (the other processes with a lease), and reports whether remoting
+// Confirm probes the witnesses (the other processes with a lease), and reports whether remoting
 // reaches this process. It is called before the process asks for a lease.
-func (r *reach) confirm(ctx context.Context, witnesses []string) bool {
-	return !r.isCutOff() && !r.isUnheard(ctx, witnesses)
+func (r *Reach) Confirm(ctx context.Context, witnesses []string) bool {
+	return !r.IsCutOff() && !r.isUnheard(ctx, witnesses)
 }
 
-func (r *reach) isWitness(p roster.Process) bool {
-	return !p.HasEnded && p.Suspicion == 0 && p.Applicant.Address != r.router.system.Address()
+func (r *Reach) isWitness(p roster.Process) bool {
+	return !p.HasEnded && p.Suspicion == 0 && p.Applicant.Address != r.Router.System.Address()
 }
 
-// witnesses returns the addresses of the other processes that should answer.
-func (r *reach) witnesses(s *roster.State) (addresses []string) {
+// Witnesses returns the addresses of the other processes that should answer.
+func (r *Reach) Witnesses(s *roster.State) (addresses []string) {
 	for _, p := range s.Processes {
 		if r.isWitness(p) {
 			addresses = append(addresses, p.Applicant.Address)
@@ -115,14 +115,14 @@ func (r *reach) witnesses(s *roster.State) (addresses []string) {
 
 // isUnheard probes the other processes at the addresses in witnesses, and reports whether their
 // silence shows that this process is cut off.
-func (r *reach) isUnheard(ctx context.Context, witnesses []string) bool {
+func (r *Reach) isUnheard(ctx context.Context, witnesses []string) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answers := func(address string) bool {
-		return r.router.answers(ctx, actor.NewPID(address, activatorName))
+		return r.Router.answers(ctx, actor.NewPID(address, ActivatorName))
 	}
 	return !holdsForAny(witnesses, answers) && ctx.Err() == nil &&
-		(len(witnesses) > 1 || holdsForAny(witnesses, r.accepts))
+		(len(witnesses) > 1 || holdsForAny(witnesses, r.Accepts))
 }
 
 // holdsForAny tests all addresses at once, and returns at the first success.
@@ -139,20 +139,20 @@ func holdsForAny(addresses []string, test func(string) bool) bool {
 	return false
 }
 
-// problems describes the processes that remoting does not reach, for the status.
-func (r *reach) problems() (problems []string) {
+// Problems describes the processes that remoting does not reach, for the status.
+func (r *Reach) Problems() (problems []string) {
 	const remedy = "check the host in its remote.Configure, that all processes have " +
 		"compatible versions of protoactor-go (see docs/operating/upgrading.md), and the firewall"
-	if r.isCutOff() {
+	if r.IsCutOff() {
 		return []string{fmt.Sprintf("remoting does not reach this process at %s, so it gets no "+
-			"shards and no replies: %s", r.router.system.Address(), remedy)}
+			"shards and no replies: %s", r.Router.System.Address(), remedy)}
 	}
-	v := r.router.current()
-	for _, lease := range slices.Sorted(maps.Keys(v.peers)) {
-		p := v.peers[lease]
+	v := r.Router.Current()
+	for _, lease := range slices.Sorted(maps.Keys(v.Peers)) {
+		p := v.Peers[lease]
 		if p.missedProbes.Load() >= missesMax && r.isWitness(*v.Process(lease)) {
 			problems = append(problems, fmt.Sprintf("remoting does not reach the process at %s: %s",
-				p.activator.Address, remedy))
+				p.Activator.Address, remedy))
 		}
 	}
 	return problems

@@ -1,0 +1,115 @@
+package routing
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/cluster/internal/topics"
+)
+
+// A PID does not identify an actor for long: a new process at the same address gives the same IDs
+// to different actors. And the group does not know the clients. So the activator in each member and
+// client answers a roll call, with the ID of its actor system and with the actors that have
+// stopped. It also passes a topic's batch on only if the batch names its actor system.
+
+// A SubscriberProcess is the destination of a topic's batch. System is empty if the subscribers are
+// grains, or actors in a process of 0.11.
+type SubscriberProcess struct{ Address, System string }
+
+// A Roll is the answer to a roll call. It is zero for a process of 0.11, which rejects the call.
+type Roll struct {
+	System string
+	// Stopped contains the IDs of the actors in the call that do not run.
+	Stopped map[string]bool
+}
+
+// Gone returns the subscriptions whose actors have ended, among those that the roll call has named.
+func (r Roll) Gone(called []topics.Subscription) []topics.Subscription {
+	return slices.DeleteFunc(slices.Clone(called), func(s topics.Subscription) bool {
+		return s.System == r.System && !r.Stopped[s.Name]
+	})
+}
+
+// CallRoll asks the process at an address about subscribed actors. ok is false without an answer.
+func (r *Router) CallRoll(
+	ctx context.Context, address string, actors []topics.Subscription,
+) (answer Roll, ok bool) {
+	call := &cluster.Subscribers{}
+	for _, s := range actors {
+		call.Subscribers = append(call.Subscribers, IdentityOf(s))
+	}
+	sender := r.NewSender(Timing{Left: rollCallTimeout})
+	defer sender.Close()
+	r.Plain.RequestWithCustomSender(actor.NewPID(address, ActivatorName), call, sender.PID)
+	select {
+	case reply := <-sender.Replies:
+		stopped, isRoll := actor.UnwrapEnvelopeMessage(reply).(*cluster.Subscribers)
+		if !isRoll {
+			return Roll{}, IsRejection(reply)
+		}
+		answer = Roll{actor.WrapEnvelope(reply).GetHeader(systemHeader), map[string]bool{}}
+		for _, s := range stopped.Subscribers {
+			answer.Stopped[s.GetPid().GetId()] = true
+		}
+		return answer, true
+	case <-time.After(rollCallTimeout):
+	case <-ctx.Done():
+	}
+	return Roll{}, false
+}
+
+// rollCallTimeout allows for a connection that has to be opened first, or has a queue.
+const rollCallTimeout = 2 * ProbeTimeout
+
+// Deliver sends a topic's batch to Proto.Cluster's delivery actor in a process.
+func (r *Router) Deliver(to SubscriberProcess, batch *cluster.DeliverBatchRequest) {
+	if to.System == "" {
+		r.Plain.Send(actor.NewPID(to.Address, cluster.PubSubDeliveryName), batch)
+		return
+	}
+	r.Plain.Send(actor.NewPID(to.Address, ActivatorName), &actor.MessageEnvelope{
+		Header: map[string]string{systemHeader: to.System}, Message: batch,
+	})
+}
+
+// ServeTopics handles the messages of CallRoll and deliver, and reports whether e contains one.
+func (r *Router) ServeTopics(e *actor.MessageEnvelope) bool {
+	switch m := e.Message.(type) {
+	case *cluster.Subscribers:
+		if e.Sender == nil || IsRequest(e) {
+			return false
+		}
+		stopped := &cluster.Subscribers{}
+		for _, s := range m.Subscribers {
+			if _, isRunning := r.System.ProcessRegistry.GetLocal(s.GetPid().GetId()); !isRunning {
+				stopped.Subscribers = append(stopped.Subscribers, s)
+			}
+		}
+		r.Plain.Send(e.Sender, &actor.MessageEnvelope{
+			Header: map[string]string{systemHeader: r.System.ID}, Message: stopped,
+		})
+		return true
+	case *cluster.DeliverBatchRequest:
+		if e.GetHeader(systemHeader) == r.System.ID {
+			r.Plain.Send(r.System.NewLocalPID(cluster.PubSubDeliveryName), m)
+		}
+		return !IsRequest(e)
+	}
+	return false
+}
+
+// IdentityOf returns the subscriber of a subscription, in Proto.Cluster's form.
+func IdentityOf(s topics.Subscription) *cluster.SubscriberIdentity {
+	if s.Sort == topics.Actor {
+		return &cluster.SubscriberIdentity{
+			Identity: &cluster.SubscriberIdentity_Pid{Pid: actor.NewPID(s.Scope, s.Name)},
+		}
+	}
+	return &cluster.SubscriberIdentity{Identity: &cluster.SubscriberIdentity_ClusterIdentity{
+		ClusterIdentity: cluster.NewClusterIdentity(s.Name, s.Scope),
+	}}
+}
