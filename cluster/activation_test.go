@@ -14,6 +14,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/chain"
+	"example.com/raftactor/cluster/internal/lease"
 	"example.com/raftactor/cluster/internal/routing"
 )
 
@@ -44,17 +45,17 @@ func TestNoMessageFollowsAStartThatHasOutlastedTheLease(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var late []string
-			held, seen := newLease(1, clock.Now()+time.Hour), 0
+			held, seen := lease.New(1, clock.Now()+time.Hour), 0
 			grain, stopped := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
 				message := fmt.Sprintf("%T", ctx.Message())
-				if !held.isValid() {
+				if !held.IsValid() {
 					late = append(late, message)
 				} else if message == "string" {
 					ctx.Stash()
 					panic("restart")
 				} else if message == c.last {
 					if seen++; seen == c.count {
-						held.end()
+						held.End()
 						ctx.Stop(ctx.Self())
 					}
 				}
@@ -69,7 +70,7 @@ func TestNoMessageFollowsAStartThatHasOutlastedTheLease(t *testing.T) {
 
 func TestNoMessageStartsInACopyThatHasLostItsShard(t *testing.T) {
 	t.Parallel()
-	held := newLease(1, clock.Now()+time.Hour)
+	held := lease.New(1, clock.Now()+time.Hour)
 	grain, stopped := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Message() == "late" {
 			t.Error("a message has started")
@@ -83,7 +84,7 @@ func TestNoMessageStartsInACopyThatHasLostItsShard(t *testing.T) {
 func TestWatchersSeeTheEndOfAGrainThatPanicsInItsStop(t *testing.T) {
 	t.Parallel()
 	for _, fatal := range []string{"*actor.Stopping", "*actor.Stopped"} {
-		held := newLease(1, clock.Now()+time.Hour)
+		held := lease.New(1, clock.Now()+time.Hour)
 		grain, _ := activate(t, held, actor.PropsFromFunc(func(ctx actor.Context) {
 			if fmt.Sprintf("%T", ctx.Message()) == fatal {
 				panic(fatal)
@@ -106,7 +107,7 @@ func TestARouterIsNoGrain(t *testing.T) {
 			}
 			return actor.DefaultSpawner(system, id, actor.PropsFromFunc(doNothing), parent)
 		}
-		grain, stopped := activate(t, newLease(1, clock.Now()+time.Hour),
+		grain, stopped := activate(t, lease.New(1, clock.Now()+time.Hour),
 			actor.PropsFromFunc(doNothing, actor.WithSpawnFunc(spawn)))
 		if grain.pid != nil {
 			t.Fatalf("%d routees: got the grain %v, want none", routees, grain.pid)
@@ -116,7 +117,7 @@ func TestARouterIsNoGrain(t *testing.T) {
 }
 
 // activate starts a grain that no activator knows. The channel is closed after its stop.
-func activate(t *testing.T, held *lease, props *actor.Props) (*activation, <-chan struct{}) {
+func activate(t *testing.T, held *lease.Lease, props *actor.Props) (*activation, <-chan struct{}) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(slog.DiscardHandler)
 	}))

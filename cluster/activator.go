@@ -12,6 +12,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/chain"
+	"example.com/raftactor/cluster/internal/lease"
 	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/cluster/internal/routing"
 )
@@ -50,7 +51,7 @@ type activator struct {
 	mu sync.Mutex // guards the fields below, and the shards
 	// lease is the newest lease, or nil. state is updated independently, so it may not list this lease
 	// yet, or may already show its end.
-	lease  *lease
+	lease  *lease.Lease
 	state  *roster.State
 	shards map[roster.ShardID]*ownedShard
 	// queued lists the shards that wait for their move, and draining the shards whose move has
@@ -123,7 +124,7 @@ func (act *activator) find(request *actor.MessageEnvelope) (grain *activation, c
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	s := act.shards[id]
-	if s == nil || s.isSealed || to.Lease != act.lease.id {
+	if s == nil || s.isSealed || to.Lease != act.lease.ID {
 		return nil, ""
 	}
 	grain = s.grains[to.Identity]
@@ -150,7 +151,7 @@ func (act *activator) activate(
 		act.drain(s)
 		return nil, ""
 	}
-	if cause := act.failures.pausing(to); cause != "" || !act.lease.isValid() {
+	if cause := act.failures.pausing(to); cause != "" || !act.lease.IsValid() {
 		return nil, cause
 	}
 	s.activations++
@@ -224,7 +225,7 @@ func (act *activator) activateSingletons() {
 		s := act.shards[roster.ShardID{Kind: grain.Kind, Index: roster.ShardOf(grain.Identity)}]
 		if s != nil && !s.move.hasBegun() && s.grains[grain.Identity] == nil {
 			to := routing.Destination{
-				Lease: act.lease.id, Kind: grain.Kind, Identity: grain.Identity,
+				Lease: act.lease.ID, Kind: grain.Kind, Identity: grain.Identity,
 			}
 			act.activate(s, to, forSingleton)
 		}
@@ -232,15 +233,15 @@ func (act *activator) activateSingletons() {
 }
 
 // newestLease returns nil before the first lease, and after Close.
-func (act *activator) newestLease() *lease {
+func (act *activator) newestLease() *lease.Lease {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	return act.lease
 }
 
-// countShards returns the number of shards that this process owns, and how many of them wait for
+// CountShards returns the number of shards that this process owns, and how many of them wait for
 // their move.
-func (act *activator) countShards() (all, queued int) {
+func (act *activator) CountShards() (all, queued int) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	return len(act.shards), len(act.queued)

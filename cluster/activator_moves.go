@@ -118,11 +118,11 @@ func (act *activator) sweep() (release roster.Command, sealed []*ownedShard) {
 	act.failures.prune()
 	act.lost = slices.DeleteFunc(act.lost, func(s *ownedShard) bool { return len(s.grains) == 0 })
 	act.draining = slices.DeleteFunc(act.draining, func(s *ownedShard) bool { return s.isGone })
-	if !act.lease.isValid() {
+	if !act.lease.IsValid() {
 		act.dropShards()
 		return roster.Command{}, nil
 	}
-	release = roster.Command{Op: roster.OpRelease, Lease: act.lease.id}
+	release = roster.Command{Op: roster.OpRelease, Lease: act.lease.ID}
 	for _, s := range act.draining {
 		if !s.isSealed && s.move.age() > s.move.timeout {
 			act.logger.Warn("a shard moves although its grains have not stopped within DrainTimeout",

@@ -1,6 +1,9 @@
 package raftcluster
 
-import "example.com/raftactor/cluster/internal/roster"
+import (
+	"example.com/raftactor/cluster/internal/lease"
+	"example.com/raftactor/cluster/internal/roster"
+)
 
 // An ownedShard is a shard that this process owns, from its assignment to its release.
 type ownedShard struct {
@@ -14,8 +17,8 @@ type ownedShard struct {
 	isQueued, isSealed, isGone bool
 }
 
-// setLease stops the grains of the former lease, and takes the shards of l, which may be nil.
-func (act *activator) setLease(l *lease) {
+// SetLease stops the grains of the former lease, and takes the shards of l, which may be nil.
+func (act *activator) SetLease(l *lease.Lease) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	act.dropShards()
@@ -38,7 +41,7 @@ func (act *activator) setState(s *roster.State) {
 func (act *activator) reset() {
 	act.mu.Lock()
 	defer act.mu.Unlock()
-	act.lease.end()
+	act.lease.End()
 	act.dropShards()
 	act.state = &roster.State{}
 }
@@ -47,7 +50,7 @@ func (act *activator) reset() {
 // visits only the kinds that differ from the former state, or all kinds if minEpoch has changed.
 // The caller holds mu.
 func (act *activator) reconcile(former *roster.State) {
-	if !act.lease.isValid() {
+	if !act.lease.IsValid() {
 		act.dropShards()
 		return
 	}
@@ -73,11 +76,11 @@ func (act *activator) reconcileShard(
 	id roster.ShardID, placed roster.Shard, minEpoch roster.Epoch,
 ) {
 	s := act.shards[id]
-	if s != nil && (placed.Owner != act.lease.id || placed.Since != s.since) {
+	if s != nil && (placed.Owner != act.lease.ID || placed.Since != s.since) {
 		act.drop(s)
 		s = nil
 	}
-	if placed.Owner != act.lease.id {
+	if placed.Owner != act.lease.ID {
 		return
 	}
 	if s == nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/lease"
 	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/cluster/internal/routing"
 )
@@ -18,12 +19,12 @@ func TestAReleasedShardDoesNotReturn(t *testing.T) {
 		granted, _ := roster.Apply(s, roster.Command{Op: roster.OpJoin, Applicant: a})
 		return granted
 	}
-	held := newLease(join("first", 1), clock.Now()+time.Hour)
+	held := lease.New(join("first", 1), clock.Now()+time.Hour)
 	act := &activator{
 		activatorConfig: activatorConfig{drainTimeout: 10 * time.Second},
 		state:           &roster.State{}, shards: map[roster.ShardID]*ownedShard{},
 	}
-	act.setLease(held)
+	act.SetLease(held)
 	owning := s.CopyAfter(&roster.State{})
 	act.setState(owning)
 
@@ -33,7 +34,7 @@ func TestAReleasedShardDoesNotReturn(t *testing.T) {
 	sender := actor.NewPID("", string(caller.AppendTo(nil)))
 	request := &actor.MessageEnvelope{Sender: sender}
 	request.SetHeader(routing.DestinationHeader,
-		routing.Destination{Lease: held.id, Kind: "k", Identity: "g"}.String())
+		routing.Destination{Lease: held.ID, Kind: "k", Identity: "g"}.String())
 	if grain, _ := act.find(request); grain != nil {
 		t.Error("a sealed shard has activated a grain")
 	}

@@ -12,6 +12,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/lease"
 	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/internal/observe/raftstatus"
@@ -51,7 +52,7 @@ type chooserConfig struct {
 	storeFounder  func(address string)
 	storedFounder string
 	// newestLease returns nil before the first lease of the process.
-	newestLease func() *lease
+	newestLease func() *lease.Lease
 	// isLeaving reports whether the process is closing.
 	isLeaving func() bool
 	// announceTo is called in each round, with the address of a contact that must learn of this
@@ -159,7 +160,7 @@ func (c *chooser) askContacts(ctx context.Context) (answers, error) {
 	}
 	c.recordFounder(own)
 	contacts := append(slices.Clone(c.contacts), c.founder)
-	if hasLeader(own) && c.newestLease().isValid() {
+	if hasLeader(own) && c.newestLease().IsValid() {
 		v := c.router.Current()
 		isKnown := func(address string) bool { return hasLeaseAt(v.State, own, address) }
 		a := c.ask(ctx, own, slices.DeleteFunc(slices.Clone(contacts), isKnown), nil)

@@ -91,8 +91,8 @@ func (c *chooser) precedentIn(a answers) *raft.Status {
 // yield stops the grains of this process at once, because a different cluster has precedence. The
 // decision that it returns makes the process join that cluster, possibly after a delay.
 func (c *chooser) yield(a answers, precedent *raft.Status) decision {
-	if held := c.newestLease(); held.isValid() {
-		held.end()
+	if held := c.newestLease(); held.IsValid() {
+		held.End()
 		c.yieldedSince = clock.Now()
 	}
 	c.yieldsUntil = clock.Now() + c.leaseDuration

@@ -18,6 +18,7 @@ import (
 	"example.com/raftactor/admin"
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/memlimit"
+	"example.com/raftactor/cluster/internal/lease"
 	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/harness/simtest"
 )
@@ -303,7 +304,7 @@ func (e *estate) awaitHealth() {
 	}
 }
 
-func (e *estate) leases() (leases []*lease) {
+func (e *estate) leases() (leases []*lease.Lease) {
 	for _, n := range e.running() {
 		leases = append(leases, n.provider.activator.newestLease())
 	}
@@ -319,9 +320,9 @@ func (e *estate) keepsLeases(change func()) {
 	e.expectValid(leases)
 }
 
-func (e *estate) expectValid(leases []*lease) {
+func (e *estate) expectValid(leases []*lease.Lease) {
 	e.Helper()
-	if slices.ContainsFunc(leases, func(l *lease) bool { return !l.isValid() }) {
+	if slices.ContainsFunc(leases, func(l *lease.Lease) bool { return !l.IsValid() }) {
 		e.Error("a process has lost its lease")
 	}
 }

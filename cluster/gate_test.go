@@ -47,7 +47,7 @@ func TestNoMessageStartsInACopyWhoseLeaseHasEnded(t *testing.T) {
 		t.Fatal(err)
 	}
 	held := n.provider.activator.newestLease()
-	held.end()
+	held.End()
 	close(proceed)
 	<-stopped
 	_ = queued.Wait() // it is repeated, unless the caller sees the new lease before the rejection

@@ -8,7 +8,7 @@ import "example.com/raftactor/cluster/internal/roster"
 func (act *activator) serves(id roster.ShardID) bool {
 	act.mu.Lock()
 	defer act.mu.Unlock()
-	return act.lease.isValid() && act.shards[id] != nil && !act.shards[id].isSealed
+	return act.lease.IsValid() && act.shards[id] != nil && !act.shards[id].isSealed
 }
 
 // beginMove begins the move of a shard, if this process owns it.

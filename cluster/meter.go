@@ -104,10 +104,10 @@ func (m *meter) collect(ctx context.Context, o metric.Observer) error {
 		return nil
 	}
 	held := 0
-	if p.activator.newestLease().isValid() {
+	if p.activator.newestLease().IsValid() {
 		held = 1
 	}
-	shards, _ := p.activator.countShards()
+	shards, _ := p.activator.CountShards()
 	observe(m.leaseHeld, held)
 	observe(m.shards, shards)
 	for _, name := range p.cluster.GetClusterKinds() {

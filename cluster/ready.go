@@ -48,7 +48,7 @@ func (p *Provider) isReady() bool {
 	if !p.isMember() {
 		return v.Epoch != 0
 	}
-	return held.isValid() && v.Peers[held.id] != nil && !p.reach.IsCutOff()
+	return held.IsValid() && v.Peers[held.ID] != nil && !p.reach.IsCutOff()
 }
 
 func (p *Provider) whyNotOpen() error {

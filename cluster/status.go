@@ -105,8 +105,8 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 			Lease: leaseStateOf(other), Token: Token(other.Lease.Token(0)),
 			Shards: owned[other.Lease],
 		}
-		if held != nil && held.id == other.Lease {
-			status.Remaining = held.remaining()
+		if held != nil && held.ID == other.Lease {
+			status.Remaining = held.Remaining()
 		} else if status.Lease == LeaseSuspected {
 			status.Remaining = max(a.Duration-v.Suspicions.Elapsed(other.Suspicion), 0)
 		}

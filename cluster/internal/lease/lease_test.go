@@ -1,4 +1,4 @@
-package raftcluster
+package lease
 
 import (
 	"testing"
@@ -8,8 +8,8 @@ import (
 )
 
 func TestTheEndOfALeaseIsFinal(t *testing.T) {
-	l := newLease(1, clock.Now())
-	if l.extend(clock.Now() + time.Hour); l.isValid() {
+	l := New(1, clock.Now())
+	if l.extend(clock.Now() + time.Hour); l.IsValid() {
 		t.Error("a lease was extended after its end")
 	}
 }

@@ -1,4 +1,4 @@
-package raftcluster
+package lease
 
 import (
 	"context"
@@ -21,11 +21,11 @@ import (
 const waitMax = time.Minute
 
 // An idleUser records its newest lease, and has no shards.
-type idleUser struct{ newest atomic.Pointer[lease] }
+type idleUser struct{ newest atomic.Pointer[Lease] }
 
-func (u *idleUser) setLease(l *lease) { u.newest.Store(l) }
+func (u *idleUser) SetLease(l *Lease) { u.newest.Store(l) }
 
-func (*idleUser) countShards() (all, queued int) { return 0, 0 }
+func (*idleUser) CountShards() (all, queued int) { return 0, 0 }
 
 func TestASuspectedLeaseIsNotRenewed(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
@@ -36,11 +36,11 @@ func TestASuspectedLeaseIsNotRenewed(t *testing.T) {
 				}
 				return roster.Apply(s, c)
 			})
-		if _, err := r.group.Propose(t.Context(),
-			roster.Command{Op: roster.OpSuspect, Lease: held.id}); err != nil {
+		if _, err := r.Group.Propose(t.Context(),
+			roster.Command{Op: roster.OpSuspect, Lease: held.ID}); err != nil {
 			t.Fatal(err)
 		}
-		if !clock.Poll(waitMax, func() bool { return !held.isValid() }) {
+		if !clock.Poll(waitMax, func() bool { return !held.IsValid() }) {
 			t.Error("the lease lasts")
 		}
 	})
@@ -62,9 +62,9 @@ func TestALeaseLastsFromTheStartOfItsRead(t *testing.T) {
 	isEarly := clock.Poll(waitMax, func() bool {
 		// On a busy host, the read may begin after the pause.
 		before := held.until.Load()
-		go func() { _, _ = r.group.Propose(t.Context(), roster.Command{Op: roster.OpDrain}) }()
+		go func() { _, _ = r.Group.Propose(t.Context(), roster.Command{Op: roster.OpDrain}) }()
 		<-applying
-		r.router.Update(&roster.State{})
+		r.Router.Update(&roster.State{})
 		time.Sleep(100 * time.Millisecond)
 		limit = clock.Now() + duration - duration/100
 		proceed <- struct{}{}
@@ -81,7 +81,7 @@ func TestALeaseLastsFromTheStartOfItsRead(t *testing.T) {
 func startRenewer(
 	t *testing.T, duration time.Duration, apply func(*roster.State, roster.Command) (roster.Epoch,
 		error),
-) (*renewer, *lease) {
+) (*Renewer, *Lease) {
 	var system *actor.ActorSystem
 	if w := simtest.Of(t); w != nil {
 		system = w.System()
@@ -95,19 +95,19 @@ func startRenewer(
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &renewer{
-		group: g, router: routing.NewRouter(system, nil), user: user,
-		logger: slog.New(slog.DiscardHandler), onLost: func() {},
-		mayJoin: func(context.Context) bool { return true }, isCutOff: func() bool { return false },
-		applicant: roster.Applicant{Duration: duration},
+	r := &Renewer{
+		Group: g, Router: routing.NewRouter(system, nil), User: user,
+		Logger: slog.New(slog.DiscardHandler), OnLost: func() {},
+		MayJoin: func(context.Context) bool { return true }, IsCutOff: func() bool { return false },
+		Applicant: roster.Applicant{Duration: duration},
 	}
 	var running sync.WaitGroup
-	running.Go(func() { r.run(t.Context()) })
+	running.Go(func() { r.Run(t.Context()) })
 	t.Cleanup(func() {
 		running.Wait()
 		_ = g.Close(context.Background())
 	})
-	var held *lease
+	var held *Lease
 	if !clock.Poll(waitMax, func() bool { held = user.newest.Load(); return held != nil }) {
 		t.Fatal("got no lease")
 	}

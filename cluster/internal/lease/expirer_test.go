@@ -1,4 +1,4 @@
-package raftcluster
+package lease
 
 import (
 	"testing"
@@ -26,7 +26,7 @@ func TestALeaseExpiresAfterOneSuspicionHasLastedForItsDuration(t *testing.T) {
 			Suspicions: clock.Stopwatch[roster.Epoch]{c.seen: clock.Now() - c.age},
 		}
 		v := before.Next(&roster.State{Processes: []roster.Process{p}})
-		e := &expirer{timeout: time.Second} // the process's own duration counts
+		e := &Expirer{Timeout: time.Second} // the process's own duration counts
 		if _, got := e.dueCommand(t.Context(), v, p, nil); got != c.isDue {
 			t.Errorf("%s: got an expiry: %t, want %t", name, got, c.isDue)
 		}

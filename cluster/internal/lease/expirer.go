@@ -1,4 +1,4 @@
-package raftcluster
+package lease
 
 import (
 	"context"
@@ -19,16 +19,16 @@ import (
 // subscriptions of the process's actors.
 const leasesUntilForgotten = 10
 
-// An expirer ends the leases of silent processes, while the local member leads. Its commands are
+// An Expirer ends the leases of silent processes, while the local member leads. Its commands are
 // safe even if the member has lost the leadership meanwhile. One goroutine at a time uses it.
-type expirer struct {
-	group  *roster.Group
-	router *routing.Router
-	logger *slog.Logger
-	// timeout limits each proposal.
-	timeout time.Duration
-	// takesOverWhenRefused ends a suspected lease at once if the port of its process is closed.
-	takesOverWhenRefused bool
+type Expirer struct {
+	Group  *roster.Group
+	Router *routing.Router
+	Logger *slog.Logger
+	// Timeout limits each proposal.
+	Timeout time.Duration
+	// TakesOverWhenRefused ends a suspected lease at once if the port of its process is closed.
+	TakesOverWhenRefused bool
 
 	ended   clock.Stopwatch[roster.Epoch]
 	stalled clock.Stopwatch[progress]
@@ -37,9 +37,9 @@ type expirer struct {
 // A progress is the match index of a lagging member. If it stays the same, the member is stalled.
 type progress struct{ member, match uint64 }
 
-// observe records which leases have ended, and which members lag. status is empty unless the local
+// Observe records which leases have ended, and which members lag. status is empty unless the local
 // member leads.
-func (e *expirer) observe(v *routing.View, status *raft.Status) {
+func (e *Expirer) Observe(v *routing.View, status *raft.Status) {
 	var ended []roster.Epoch
 	for _, p := range v.Processes {
 		if p.HasEnded {
@@ -56,13 +56,13 @@ func (e *expirer) observe(v *routing.View, status *raft.Status) {
 	e.stalled = e.stalled.Next(stalled)
 }
 
-// proposeDue proposes the suspicions, expiries and removals of leases that are due. leader is the
+// ProposeDue proposes the suspicions, expiries and removals of leases that are due. leader is the
 // status of the local member.
-func (e *expirer) proposeDue(ctx context.Context, v *routing.View, leader *raft.Status) {
+func (e *Expirer) ProposeDue(ctx context.Context, v *routing.View, leader *raft.Status) {
 	for _, p := range v.Processes {
 		if c, ok := e.dueCommand(ctx, v, p, raftstatus.Member(leader, p.Applicant.Member)); ok {
-			_, err := roster.Propose(ctx, e.group, e.timeout, c)
-			e.logger.Info("proposed a change of a lease", "change", c.Op,
+			_, err := roster.Propose(ctx, e.Group, e.Timeout, c)
+			e.Logger.Info("proposed a change of a lease", "change", c.Op,
 				"process", p.Applicant.Address, "error", err)
 		}
 	}
@@ -70,7 +70,7 @@ func (e *expirer) proposeDue(ctx context.Context, v *routing.View, leader *raft.
 
 // dueCommand returns the command that the leader should propose for a process, if any. member is
 // nil if the process's member was removed.
-func (e *expirer) dueCommand(
+func (e *Expirer) dueCommand(
 	ctx context.Context, v *routing.View, p roster.Process, member *raft.MemberInfo,
 ) (c roster.Command, isDue bool) {
 	duration := p.Applicant.Duration
@@ -82,7 +82,7 @@ func (e *expirer) dueCommand(
 	case p.Suspicion != 0:
 		c.Op, c.Suspicion = roster.OpExpire, p.Suspicion
 		isDue = v.Suspicions.Elapsed(p.Suspicion) > duration ||
-			e.takesOverWhenRefused && e.hasExited(ctx, v, p)
+			e.TakesOverWhenRefused && e.hasExited(ctx, v, p)
 	case member == nil || member.Contact == raft.MemberInfo_UNREACHABLE:
 		c.Op, isDue = roster.OpSuspect, true
 	default: // a member that answers but gets no entries cannot renew its lease
@@ -97,7 +97,7 @@ func (e *expirer) dueCommand(
 }
 
 // hasExited reports whether a process's port is closed, or belongs to a newer process.
-func (e *expirer) hasExited(ctx context.Context, v *routing.View, p roster.Process) bool {
+func (e *Expirer) hasExited(ctx context.Context, v *routing.View, p roster.Process) bool {
 	return v.IsReplaced(p) ||
-		oserror.Is(e.router.Knock(ctx, p.Applicant.Address, clock.Tick), syscall.ECONNREFUSED)
+		oserror.Is(e.Router.Knock(ctx, p.Applicant.Address, clock.Tick), syscall.ECONNREFUSED)
 }
