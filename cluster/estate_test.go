@@ -115,7 +115,7 @@ func (e *estate) watch(ctx context.Context) {
 		e.mu.Lock()
 		var owners []string
 		for _, m := range e.machines {
-			if m.node != nil && !e.isSplit && m.node.provider.activator.serves(e.watched) {
+			if m.node != nil && !e.isSplit && m.node.provider.activator.Serves(e.watched) {
 				owners = append(owners, m.Address)
 			}
 		}
@@ -306,7 +306,7 @@ func (e *estate) awaitHealth() {
 
 func (e *estate) leases() (leases []*lease.Lease) {
 	for _, n := range e.running() {
-		leases = append(leases, n.provider.activator.newestLease())
+		leases = append(leases, n.provider.activator.NewestLease())
 	}
 	return leases
 }

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/hosting"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -65,9 +66,13 @@ func TestAGrainThatFailsToStartPausesAndNamesTheCause(t *testing.T) {
 		}, down},
 		"in a message to itself": {false, func(ctx actor.Context) {
 			ctx.Send(ctx.Self(), func() { ctx.Stop(ctx.Self()) })
-		}, stoppedInStart},
-		"a stop":        {false, func(ctx actor.Context) { ctx.Stop(ctx.Self()) }, stoppedInStart},
-		"a poison pill": {false, func(ctx actor.Context) { ctx.Poison(ctx.Self()) }, stoppedInStart},
+		}, hosting.StoppedInStart},
+		"a stop": {
+			false, func(ctx actor.Context) { ctx.Stop(ctx.Self()) }, hosting.StoppedInStart,
+		},
+		"a poison pill": {
+			false, func(ctx actor.Context) { ctx.Poison(ctx.Self()) }, hosting.StoppedInStart,
+		},
 	} {
 		for _, isSingleton := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ",singleton=", isSingleton), func(t *testing.T) {
@@ -84,7 +89,7 @@ func TestAGrainThatFailsToStartPausesAndNamesTheCause(t *testing.T) {
 					}
 					// The supervisor starts each activation 11 times.
 					starts := db.starts.Load()
-					if starts > 6*11 || c.cause == stoppedInStart && starts > 6 {
+					if starts > 6*11 || c.cause == hosting.StoppedInStart && starts > 6 {
 						t.Errorf("the grain has started %d times", starts)
 					}
 					n.awaitProblem(t, `the grain "ann" of kind "k" fails to start: "`+c.cause)
@@ -134,7 +139,7 @@ func TestAGrainThatOthersStopDoesNotPause(t *testing.T) {
 			}
 			time.Sleep(time.Millisecond)
 		}
-		if took := clock.Now() - began; took >= startPauseMin || n.hasProblem("fails") {
+		if took := clock.Now() - began; took >= hosting.StartPauseMin || n.hasProblem("fails") {
 			t.Errorf("ten activations have taken %v, with %+v", took, n.provider.Status(t.Context()))
 		}
 	})
@@ -154,7 +159,7 @@ func TestASingletonThatStopsWhenItIsIdleDoesNotFail(t *testing.T) {
 		})))[0]
 		for range 20 {
 			time.Sleep(time.Second)
-			if n.hasProblem(stoppedInStart) {
+			if n.hasProblem(hosting.StoppedInStart) {
 				t.Fatal(n.provider.Status(t.Context()).Problems)
 			}
 		}

@@ -46,7 +46,7 @@ func TestNoMessageStartsInACopyWhoseLeaseHasEnded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	held := n.provider.activator.newestLease()
+	held := n.provider.activator.NewestLease()
 	held.End()
 	close(proceed)
 	<-stopped
@@ -193,7 +193,7 @@ func TestAGrainThatHangsDoesNotKeepItsShard(t *testing.T) {
 func TestAShardWithoutTokensGetsANewEpoch(t *testing.T) {
 	t.Parallel()
 	n := startAll(t, founders(t, 1, patience), newKind(nil))[0]
-	since := n.provider.activator.spendTokens(roster.ShardID{Kind: "k", Index: roster.ShardOf("g")})
+	since := n.provider.activator.SpendTokens(roster.ShardID{Kind: "k", Index: roster.ShardOf("g")})
 	got := uint64(n.token(t, "g"))
 	if roster.EpochOf(got) <= since || got != roster.EpochOf(got).Token(1) {
 		t.Errorf("got the token %d, want the first of an epoch after %d", got, since)
@@ -234,5 +234,5 @@ func TestAMoveWaitsForTheChildThatHasARequest(t *testing.T) {
 func ignore(actor.Context) {}
 
 func (n *node) drainShardOf(identity string) {
-	n.provider.activator.beginMove(roster.ShardID{Kind: "k", Index: roster.ShardOf(identity)})
+	n.provider.activator.BeginMove(roster.ShardID{Kind: "k", Index: roster.ShardOf(identity)})
 }

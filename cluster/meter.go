@@ -80,7 +80,7 @@ func (m *meter) collect(ctx context.Context, o metric.Observer) error {
 	p := m.provider
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	checkup := p.activator.check()
+	checkup := p.activator.Check()
 	status := p.status(ctx, checkup)
 	observe := func(gauge metric.Int64Observable, value int, more ...attribute.KeyValue) {
 		o.ObserveInt64(gauge, int64(value), metric.WithAttributes(append(more, m.name)...))
@@ -104,7 +104,7 @@ func (m *meter) collect(ctx context.Context, o metric.Observer) error {
 		return nil
 	}
 	held := 0
-	if p.activator.newestLease().IsValid() {
+	if p.activator.NewestLease().IsValid() {
 		held = 1
 	}
 	shards, _ := p.activator.CountShards()
@@ -113,8 +113,8 @@ func (m *meter) collect(ctx context.Context, o metric.Observer) error {
 	for _, name := range p.cluster.GetClusterKinds() {
 		kind := attribute.String("kind", name)
 		observe(m.grains, int(p.cluster.GetClusterKind(name).Count()), kind)
-		observe(m.grainsStuck, checkup.stuck[name].grains, kind)
-		observe(m.grainsFailing, checkup.failing[name].grains, kind)
+		observe(m.grainsStuck, checkup.Stuck[name].Grains, kind)
+		observe(m.grainsFailing, checkup.Failing[name].Grains, kind)
 	}
 	return nil
 }

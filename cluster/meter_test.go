@@ -81,7 +81,7 @@ func TestLeasesShardsMovesAndGrainsHaveMetrics(t *testing.T) {
 		n := configureIn(t, system, options[0], cluster.WithKinds(kind))
 		n.startSimulated(t, true)
 		settle(t, n)
-		n.provider.activator.newestLease().End()
+		n.provider.activator.NewestLease().End()
 		settle(t, n)
 		settle(t, n, start(t, joiner(t, options[0]), kind))
 		_, _ = n.ask(n.grain(), "hang", cluster.WithTimeout(defaultDrainTimeout+time.Second))

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/hosting"
 	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/harness/simtest"
 )
@@ -108,7 +109,7 @@ func TestAMoveDoesNotWaitForAnAnswerThatHasArrived(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	isAnyDue := nodes[1].provider.activator.watchUnanswered("k", grain)
+	isAnyDue := nodes[1].provider.activator.WatchUnanswered("k", grain)
 	nodes[1].drainShardOf(grain)
 	if !clock.Poll(patience/2, func() bool { return !isAnyDue() }) {
 		t.Error("the grain waits for the timeouts of its callers")
@@ -189,7 +190,7 @@ func TestAGrainWithEndlessWorkHasTimeForItsStop(t *testing.T) {
 				n = startAll(t, founders(t, 1, 0), newKind(handle, onStopping(func() {
 					time.Sleep(800 * time.Millisecond)
 					id := roster.ShardID{Kind: "k", Index: roster.ShardOf("g")}
-					saved <- n.provider.activator.serves(id) && n.isMoving("g")
+					saved <- n.provider.activator.Serves(id) && n.isMoving("g")
 				})))[0]
 				if _, err := n.RequestFuture("g", "k", wrapperspb.String("never")); err != nil {
 					t.Fatal(err)
@@ -205,18 +206,18 @@ func TestAGrainWithEndlessWorkHasTimeForItsStop(t *testing.T) {
 }
 
 func (n *node) isMoving(identity string) bool {
-	return n.provider.activator.isMoving(roster.ShardID{Kind: "k", Index: roster.ShardOf(identity)})
+	return n.provider.activator.IsMoving(roster.ShardID{Kind: "k", Index: roster.ShardOf(identity)})
 }
 
 func TestShardsMoveInBatches(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
-		const grains = 24 * batchSize // so that busyShardsMax is not the limit
+		const grains = 24 * hosting.BatchSize // so that busyShardsMax is not the limit
 		var stopping, most, stopped atomic.Int64
 		kind := newKind(nil, onStopping(func() {
 			if count := stopping.Add(1); count > most.Load() {
 				most.Store(count)
 			}
-			time.Sleep(batchPatience / 2)
+			time.Sleep(hosting.BatchPatience / 2)
 			stopping.Add(-1)
 			stopped.Add(1)
 		}))
@@ -226,9 +227,9 @@ func TestShardsMoveInBatches(t *testing.T) {
 			n.token(t, fmt.Sprint(i))
 		}
 		settle(t, n, start(t, joiner(t, options[0]), kind))
-		if most.Load() > batchSize*11/10 || stopped.Load() < grains*4/10 {
+		if most.Load() > hosting.BatchSize*11/10 || stopped.Load() < grains*4/10 {
 			t.Errorf("%d of %d grains have stopped at once, want about %d", most.Load(),
-				stopped.Load(), batchSize)
+				stopped.Load(), hosting.BatchSize)
 		}
 	})
 }

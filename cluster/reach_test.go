@@ -28,7 +28,7 @@ func TestAProcessThatRemotingDoesNotReachGetsNoShards(t *testing.T) {
 			defer cancel()
 			err, want := hidden.provider.Ready(ctx), "this process at "+hidden.ActorSystem.Address()
 			if !strings.Contains(fmt.Sprint(err), want) ||
-				hidden.provider.activator.newestLease() != nil {
+				hidden.provider.activator.NewestLease() != nil {
 				t.Errorf("got %v, want no lease and %q", err, want)
 			}
 			group, _ := hidden.provider.Group(t.Context())

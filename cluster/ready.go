@@ -44,7 +44,7 @@ func (p *Provider) isReady() bool {
 		return false
 	}
 	v := p.router.Current()
-	held := p.activator.newestLease()
+	held := p.activator.NewestLease()
 	if !p.isMember() {
 		return v.Epoch != 0
 	}

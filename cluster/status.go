@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/raftactor/cluster/internal/hosting"
 	"example.com/raftactor/cluster/internal/roster"
 )
 
@@ -74,14 +75,14 @@ func (p *Provider) Status(ctx context.Context) Status {
 	if p.cluster == nil {
 		return Status{Problems: []string{errUnconfigured.Error()}}
 	}
-	s := p.status(ctx, p.activator.check())
+	s := p.status(ctx, p.activator.Check())
 	p.addUsage(ctx, s.Partitions)
 	return s
 }
 
-func (p *Provider) status(ctx context.Context, grains checkup) Status {
+func (p *Provider) status(ctx context.Context, grains hosting.Checkup) Status {
 	v := p.router.Current()
-	held := p.activator.newestLease()
+	held := p.activator.NewestLease()
 	s := Status{Grains: p.countGrains(), Partitions: partitionsIn(v.Copies)}
 	s.StoredBytes, s.StoredBytesMax = p.durable.Stored()
 	s.ScratchBytes = p.durable.ScratchBytes()
@@ -112,13 +113,14 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 		}
 		s.Processes = append(s.Processes, status)
 	}
-	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options), grains.problems(),
+	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options),
+		grains.Problems(),
 		v.Copies.Problems(len(p.options.founders())))
 	s.Notes = slices.Concat(p.ownNotes(ctx), v.Copies.Notes())
 	return s
 }
 
-func (p *Provider) countGrains() int { return p.activator.countGrains() + p.durable.CountGrains() }
+func (p *Provider) countGrains() int { return p.activator.CountGrains() + p.durable.CountGrains() }
 
 func leaseStateOf(p roster.Process) LeaseState {
 	switch {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"example.com/raftactor/cluster/internal/hosting"
 )
 
 // A Token is the fencing token of an activation of a grain. It is higher than the tokens of all
@@ -22,7 +24,7 @@ var ErrStale = errors.New("raftcluster: a newer activation has the grain")
 
 // TokenOf returns the token of the grain that ctx belongs to. A restart by the supervisor keeps the
 // token. For an actor that is not an ordinary grain of a [Provider], the token is zero.
-func TokenOf(ctx actor.ExtensionContext) (token Token) { return Token(tokenOf(ctx)) }
+func TokenOf(ctx actor.ExtensionContext) (token Token) { return Token(hosting.TokenOf(ctx)) }
 
 // Admit raises the fence to token. If the fence is already higher, it returns an error that matches
 // [ErrStale]. A new activation must also call it when it loads its data, so that no predecessor can

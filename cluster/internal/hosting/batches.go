@@ -1,4 +1,4 @@
-package raftcluster
+package hosting
 
 import (
 	"context"
@@ -13,12 +13,12 @@ import (
 // stopped at once, they would compete for the CPUs, and every request would wait for the last
 // grain.
 const (
-	// batchSize limits the number of shards plus grains in a batch. It also limits the shards in
+	// BatchSize limits the number of shards plus grains in a batch. It also limits the shards in
 	// one release command, which keeps the command below the size limit.
-	batchSize = 1024
-	// batchPatience is how long a batch may make no progress before the next batch begins. Grains
+	BatchSize = 1024
+	// BatchPatience is how long a batch may make no progress before the next batch begins. Grains
 	// that are this slow to stop are waiting for something other than the CPU.
-	batchPatience = 100 * time.Millisecond
+	BatchPatience = 100 * time.Millisecond
 	// busyShardsMax limits how many shards of one kind drain their grains at the same time. If all
 	// shards drained at once, grains that call each other would keep each other's shards from moving.
 	busyShardsMax = roster.ShardCount / 16
@@ -26,7 +26,7 @@ const (
 
 // isBatchDue reports whether the next batch should begin: shards are queued, and the draining
 // shards are nearly done or make no progress.
-func (act *activator) isBatchDue() bool {
+func (act *Activator) isBatchDue() bool {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	left := 0
@@ -35,11 +35,11 @@ func (act *activator) isBatchDue() bool {
 			left += 1 + len(s.grains)
 		}
 	}
-	return len(act.queued) > 0 && (left <= batchSize/4 ||
-		clock.Now()-act.lastProgress >= batchPatience)
+	return len(act.queued) > 0 && (left <= BatchSize/4 ||
+		clock.Now()-act.lastProgress >= BatchPatience)
 }
 
-func (act *activator) beginBatch() {
+func (act *Activator) beginBatch() {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	busy := map[string]int{}
@@ -48,7 +48,7 @@ func (act *activator) beginBatch() {
 			busy[s.id.Kind]++
 		}
 	}
-	room := batchSize
+	room := BatchSize
 	act.queued = slices.DeleteFunc(act.queued, func(s *ownedShard) bool {
 		switch {
 		case s.isGone:
@@ -64,11 +64,11 @@ func (act *activator) beginBatch() {
 }
 
 // drain begins the move of a shard: its grains finish their work, and stop. The caller holds mu.
-func (act *activator) drain(s *ownedShard) {
+func (act *Activator) drain(s *ownedShard) {
 	if s.move.hasBegun() {
 		return
 	}
-	s.move = move{began: clock.Now(), timeout: act.drainTimeout}
+	s.move = move{began: clock.Now(), timeout: act.DrainTimeout}
 	act.draining = append(act.draining, s)
 	for _, grain := range s.grains {
 		grain.drain(s.move)
@@ -79,7 +79,7 @@ func (act *activator) drain(s *ownedShard) {
 // onProgress is called when a shard's move begins, and when one of its grains stops. It seals a
 // moving shard that has no grains left, so that the shard accepts no more requests and can be
 // released.
-func (act *activator) onProgress(s *ownedShard) {
+func (act *Activator) onProgress(s *ownedShard) {
 	if !s.move.hasBegun() {
 		return
 	}
@@ -90,12 +90,12 @@ func (act *activator) onProgress(s *ownedShard) {
 }
 
 // release proposes the release of the shards whose grains have stopped.
-func (act *activator) release(ctx context.Context, g *roster.Group) error {
+func (act *Activator) release(ctx context.Context, g *roster.Group) error {
 	release, sealed := act.sweep()
 	if len(sealed) == 0 {
 		return nil
 	}
-	if _, err := roster.Propose(ctx, g, act.releaseTimeout, release); err != nil {
+	if _, err := roster.Propose(ctx, g, act.ReleaseTimeout, release); err != nil {
 		return err
 	}
 	act.mu.Lock()
@@ -104,7 +104,7 @@ func (act *activator) release(ctx context.Context, g *roster.Group) error {
 	}
 	act.mu.Unlock()
 	for _, s := range sealed {
-		act.onMove(s.id.Kind, s.move.age())
+		act.OnMove(s.id.Kind, s.move.age())
 	}
 	act.wake() // more shards may be ready for their release
 	return nil
@@ -112,7 +112,7 @@ func (act *activator) release(ctx context.Context, g *roster.Group) error {
 
 // sweep revokes the grains of the shards that have exceeded DrainTimeout. It returns the shards
 // that are ready for their release, and the command for it.
-func (act *activator) sweep() (release roster.Command, sealed []*ownedShard) {
+func (act *Activator) sweep() (release roster.Command, sealed []*ownedShard) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	act.failures.prune()
@@ -125,11 +125,11 @@ func (act *activator) sweep() (release roster.Command, sealed []*ownedShard) {
 	release = roster.Command{Op: roster.OpRelease, Lease: act.lease.ID}
 	for _, s := range act.draining {
 		if !s.isSealed && s.move.age() > s.move.timeout {
-			act.logger.Warn("a shard moves although its grains have not stopped within DrainTimeout",
+			act.Logger.Warn("a shard moves although its grains have not stopped within DrainTimeout",
 				"kind", s.id.Kind, "grains", len(s.grains))
 			s.revoke()
 		}
-		if s.isSealed && len(sealed) < batchSize {
+		if s.isSealed && len(sealed) < BatchSize {
 			release.Released = append(release.Released,
 				roster.Ownership{Shard: s.id, Since: s.since})
 			sealed = append(sealed, s)

@@ -1,4 +1,4 @@
-package raftcluster
+package hosting
 
 import (
 	"cmp"
@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// The backoff after a failed activation doubles from startPauseMin to startPauseMax.
-	startPauseMin, startPauseMax = 100 * time.Millisecond, 5 * time.Second
+	// The backoff after a failed activation doubles from StartPauseMin to startPauseMax.
+	StartPauseMin, startPauseMax = 100 * time.Millisecond, 5 * time.Second
 	// failureAge is how long a failure is remembered after its backoff has ended.
 	failureAge = 5 * time.Second
 )
 
-// stoppedInStart is the cause that is reported for a grain that stops itself during its start,
+// StoppedInStart is the cause that is reported for a grain that stops itself during its start,
 // without a panic.
-const stoppedInStart = "it stops right after its start"
+const StoppedInStart = "it stops right after its start"
 
 // failures records the grains whose last activation failed to start, so that their next activation
 // is delayed. A typical cause is a database that is down, and that should not be flooded with
@@ -74,7 +74,7 @@ func (f *failures) record(a *activation, why purpose) {
 	id, cause := grainID{a.grain.Kind, a.grain.Identity}, a.cause()
 	if cause == "" && !a.hasServed.Load() && !a.isDraining.Load() && a.mayRun() &&
 		clock.Now()-a.began < why.startTime(a.lastPanic.Load() != nil) {
-		cause = *cmp.Or(a.lastPanic.Load(), new(stoppedInStart))
+		cause = *cmp.Or(a.lastPanic.Load(), new(StoppedInStart))
 	}
 	if cause == "" {
 		delete(f.byGrain, id)
@@ -84,7 +84,7 @@ func (f *failures) record(a *activation, why purpose) {
 		f.byGrain = map[grainID]failure{}
 	}
 	earlier := f.byGrain[id].count
-	pause := retry.Backoff(startPauseMin, startPauseMax, earlier)
+	pause := retry.Backoff(StartPauseMin, startPauseMax, earlier)
 	f.byGrain[id] = failure{cause: cause, count: earlier + 1, until: clock.Now() + pause}
 }
 
@@ -100,4 +100,4 @@ func (f *failures) prune() {
 
 // isProblem reports whether the status should list the failure. A single early stop does not count,
 // because another actor may have stopped the grain on purpose.
-func (f failure) isProblem() bool { return f.cause != stoppedInStart || f.count > 1 }
+func (f failure) isProblem() bool { return f.cause != StoppedInStart || f.count > 1 }

@@ -1,18 +1,18 @@
-package raftcluster
+package hosting
 
 import "example.com/raftactor/cluster/internal/roster"
 
 // The methods in this file serve the tests of package raftcluster, which run whole clusters.
 
-// serves reports whether requests can start in a shard.
-func (act *activator) serves(id roster.ShardID) bool {
+// Serves reports whether requests can start in a shard.
+func (act *Activator) Serves(id roster.ShardID) bool {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	return act.lease.IsValid() && act.shards[id] != nil && !act.shards[id].isSealed
 }
 
-// beginMove begins the move of a shard, if this process owns it.
-func (act *activator) beginMove(id roster.ShardID) {
+// BeginMove begins the move of a shard, if this process owns it.
+func (act *Activator) BeginMove(id roster.ShardID) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	if s := act.shards[id]; s != nil {
@@ -20,24 +20,24 @@ func (act *activator) beginMove(id roster.ShardID) {
 	}
 }
 
-// isMoving reports whether the move of an owned shard has begun.
-func (act *activator) isMoving(id roster.ShardID) bool {
+// IsMoving reports whether the move of an owned shard has begun.
+func (act *Activator) IsMoving(id roster.ShardID) bool {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	return act.shards[id].move.hasBegun()
 }
 
-// spendTokens uses up the tokens of an owned shard, and returns the epoch of its ownership.
-func (act *activator) spendTokens(id roster.ShardID) roster.Epoch {
+// SpendTokens uses up the tokens of an owned shard, and returns the epoch of its ownership.
+func (act *Activator) SpendTokens(id roster.ShardID) roster.Epoch {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	act.shards[id].activations = roster.ActivationsMax
 	return act.shards[id].since
 }
 
-// watchUnanswered returns a function that reports whether a caller waits for the current activation
+// WatchUnanswered returns a function that reports whether a caller waits for the current activation
 // of a grain. The function stays valid after the grain has stopped.
-func (act *activator) watchUnanswered(kind, identity string) (isAnyDue func() bool) {
+func (act *Activator) WatchUnanswered(kind, identity string) (isAnyDue func() bool) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	id := roster.ShardID{Kind: kind, Index: roster.ShardOf(identity)}

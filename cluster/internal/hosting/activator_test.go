@@ -1,4 +1,4 @@
-package raftcluster
+package hosting
 
 import (
 	"testing"
@@ -20,16 +20,16 @@ func TestAReleasedShardDoesNotReturn(t *testing.T) {
 		return granted
 	}
 	held := lease.New(join("first", 1), clock.Now()+time.Hour)
-	act := &activator{
-		activatorConfig: activatorConfig{drainTimeout: 10 * time.Second},
-		state:           &roster.State{}, shards: map[roster.ShardID]*ownedShard{},
+	act := &Activator{
+		Config: Config{DrainTimeout: 10 * time.Second},
+		state:  &roster.State{}, shards: map[roster.ShardID]*ownedShard{},
 	}
 	act.SetLease(held)
 	owning := s.CopyAfter(&roster.State{})
-	act.setState(owning)
+	act.SetState(owning)
 
 	act.drain(act.shards[id])
-	act.shards[id].move.began -= act.drainTimeout / 4 // the time of brief activations
+	act.shards[id].move.began -= act.DrainTimeout / 4 // the time of brief activations
 	caller := routing.Timing{Waited: time.Minute, Left: time.Second}
 	sender := actor.NewPID("", string(caller.AppendTo(nil)))
 	request := &actor.MessageEnvelope{Sender: sender}
@@ -42,8 +42,8 @@ func TestAReleasedShardDoesNotReturn(t *testing.T) {
 	join("second", 2)
 	release, _ := act.sweep()
 	_, _ = roster.Apply(s, release)
-	act.setState(s.CopyAfter(&roster.State{}))
-	if act.setState(owning); act.shards[id] != nil {
+	act.SetState(s.CopyAfter(&roster.State{}))
+	if act.SetState(owning); act.shards[id] != nil {
 		t.Error("an older state has brought the shard back")
 	}
 }

@@ -1,12 +1,12 @@
-package raftcluster
+package hosting
 
 import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/ctxext"
 )
 
-// tokenOf returns the token of the activation that ctx belongs to, or zero.
-func tokenOf(ctx actor.ExtensionContext) (token uint64) {
+// TokenOf returns the token of the activation that ctx belongs to, or zero.
+func TokenOf(ctx actor.ExtensionContext) (token uint64) {
 	defer func() { _ = recover() }() // Get panics for some extensions that were never set
 	extension, _ := ctx.Get(tokenID).(tokenExtension)
 	return uint64(extension)

@@ -1,4 +1,4 @@
-package raftcluster
+package hosting
 
 import (
 	"example.com/raftactor/cluster/internal/lease"
@@ -18,7 +18,7 @@ type ownedShard struct {
 }
 
 // SetLease stops the grains of the former lease, and takes the shards of l, which may be nil.
-func (act *activator) SetLease(l *lease.Lease) {
+func (act *Activator) SetLease(l *lease.Lease) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	act.dropShards()
@@ -26,8 +26,8 @@ func (act *activator) SetLease(l *lease.Lease) {
 	act.reconcile(&roster.State{})
 }
 
-// setState takes, moves and drops shards as a newer state demands. s must not change afterwards.
-func (act *activator) setState(s *roster.State) {
+// SetState takes, moves and drops shards as a newer state demands. s must not change afterwards.
+func (act *Activator) SetState(s *roster.State) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	if former := act.state; s.Epoch > former.Epoch { // an older state could bring a shard back
@@ -36,9 +36,9 @@ func (act *activator) setState(s *roster.State) {
 	}
 }
 
-// reset ends the lease, and forgets the state, so that the activator accepts the states of a new
+// Reset ends the lease, and forgets the state, so that the activator accepts the states of a new
 // group.
-func (act *activator) reset() {
+func (act *Activator) Reset() {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	act.lease.End()
@@ -49,7 +49,7 @@ func (act *activator) reset() {
 // reconcile updates act.shards to the shards that the state assigns to this process's lease. It
 // visits only the kinds that differ from the former state, or all kinds if minEpoch has changed.
 // The caller holds mu.
-func (act *activator) reconcile(former *roster.State) {
+func (act *Activator) reconcile(former *roster.State) {
 	if !act.lease.IsValid() {
 		act.dropShards()
 		return
@@ -72,7 +72,7 @@ func (act *activator) reconcile(former *roster.State) {
 	}
 }
 
-func (act *activator) reconcileShard(
+func (act *Activator) reconcileShard(
 	id roster.ShardID, placed roster.Shard, minEpoch roster.Epoch,
 ) {
 	s := act.shards[id]
@@ -96,13 +96,13 @@ func (act *activator) reconcileShard(
 	}
 }
 
-func (act *activator) dropShards() {
+func (act *Activator) dropShards() {
 	for _, s := range act.shards {
 		act.drop(s)
 	}
 }
 
-func (act *activator) drop(s *ownedShard) {
+func (act *Activator) drop(s *ownedShard) {
 	s.revoke()
 	s.isGone = true
 	delete(act.shards, s.id)
@@ -119,7 +119,7 @@ func (s *ownedShard) revoke() {
 	}
 }
 
-func (act *activator) wake() {
+func (act *Activator) wake() {
 	select {
 	case act.changed <- struct{}{}:
 	default:

@@ -1,4 +1,4 @@
-package raftcluster
+package hosting
 
 import (
 	"context"
@@ -17,32 +17,32 @@ import (
 	"example.com/raftactor/cluster/internal/routing"
 )
 
-// activatorConfig contains the parts of the provider that an [activator] uses.
-type activatorConfig struct {
-	cluster *cluster.Cluster
-	router  *routing.Router
-	logger  *slog.Logger
-	chains  *chain.Tracker
-	// drainTimeout limits the move of a shard, and releaseTimeout the proposal of its release.
-	drainTimeout, releaseTimeout time.Duration
-	// singletons lists the grains that stay active without requests.
-	singletons []*cluster.ClusterIdentity
+// Config contains the parts of the provider that an [Activator] uses.
+type Config struct {
+	Cluster *cluster.Cluster
+	Router  *routing.Router
+	Logger  *slog.Logger
+	Chains  *chain.Tracker
+	// DrainTimeout limits the move of a shard, and ReleaseTimeout the proposal of its release.
+	DrainTimeout, ReleaseTimeout time.Duration
+	// Singletons lists the grains that stay active without requests.
+	Singletons []*cluster.ClusterIdentity
 
-	// onCount is called with each new number of activations, under the activator's lock.
-	onCount func(activations int)
-	// onSpawn is called after the spawn of a grain, with the start of its activation.
-	onSpawn func(kind string, began clock.Instant)
-	// onMove is called after the release of a shard.
-	onMove func(kind string, took time.Duration)
+	// OnCount is called with each new number of activations, under the activator's lock.
+	OnCount func(activations int)
+	// OnSpawn is called after the spawn of a grain, with the start of its activation.
+	OnSpawn func(kind string, began clock.Instant)
+	// OnMove is called after the release of a shard.
+	OnMove func(kind string, took time.Duration)
 }
 
-// An activator runs the ordinary grains of this process, and receives their requests. It is an
+// An Activator runs the ordinary grains of this process, and receives their requests. It is an
 // [actor.Process] and not an actor, because a mailbox would unpack a batch or obey a PoisonPill
 // that is meant for a grain. All methods are safe for concurrent use.
-type activator struct {
+type Activator struct {
 	userMessagesOnly
-	activatorConfig
-	// changed wakes run.
+	Config
+	// changed wakes Run.
 	changed chan struct{}
 	// lastRejection is the instant at which the activator last rejected a message: a probe, a
 	// request from a caller with an outdated view, or a request for a grain that fails to start.
@@ -65,31 +65,31 @@ type activator struct {
 	failures failures
 }
 
-// newActivator returns an activator without a lease, and registers it in the actor system.
-func newActivator(config activatorConfig) *activator {
-	act := &activator{
-		activatorConfig: config, changed: make(chan struct{}, 1),
+// NewActivator returns an activator without a lease, and registers it in the actor system.
+func NewActivator(config Config) *Activator {
+	act := &Activator{
+		Config: config, changed: make(chan struct{}, 1),
 		state: &roster.State{}, shards: map[roster.ShardID]*ownedShard{},
 	}
-	config.cluster.ActorSystem.ProcessRegistry.Add(act, routing.ActivatorName)
+	config.Cluster.ActorSystem.ProcessRegistry.Add(act, routing.ActivatorName)
 	return act
 }
 
 // SendUserMessage implements [actor.Process].
-func (act *activator) SendUserMessage(_ *actor.PID, message any) {
+func (act *Activator) SendUserMessage(_ *actor.PID, message any) {
 	request, ok := message.(*actor.MessageEnvelope)
-	if !ok || act.router.ServeTopics(request) || request.Sender == nil {
+	if !ok || act.Router.ServeTopics(request) || request.Sender == nil {
 		return
 	}
-	system := act.cluster.ActorSystem
-	act.router.RecordContact(request.Sender)
+	system := act.Cluster.ActorSystem
+	act.Router.RecordContact(request.Sender)
 	grain, cause := act.find(request)
 	switch {
 	case grain == nil:
 		act.lastRejection.Store(int64(clock.Now()))
-		if !routing.IsRequest(request) && act.router.Zone != "" {
+		if !routing.IsRequest(request) && act.Router.Zone != "" {
 			request = &actor.MessageEnvelope{Sender: request.Sender}
-			request.SetHeader(routing.ZoneHeader, act.router.Zone)
+			request.SetHeader(routing.ZoneHeader, act.Router.Zone)
 		}
 		routing.SendRejection(system, request, cause)
 	case routing.WantsPID(request.Message):
@@ -109,16 +109,16 @@ func (act *activator) SendUserMessage(_ *actor.PID, message any) {
 }
 
 // ReceiveUnknown implements [protoremote.UnknownReceiver].
-func (act *activator) ReceiveUnknown(request *actor.MessageEnvelope, reason string) {
+func (act *Activator) ReceiveUnknown(request *actor.MessageEnvelope, reason string) {
 	if request.Sender != nil {
 		request.SetHeader(routing.UndecodedHeader, reason)
-		routing.SendRejection(act.cluster.ActorSystem, request, "")
+		routing.SendRejection(act.Cluster.ActorSystem, request, "")
 	}
 }
 
 // find returns the activation for a request, and activates the grain if necessary. It returns nil
 // if the request must be rejected, together with the cause if the grain fails to start.
-func (act *activator) find(request *actor.MessageEnvelope) (grain *activation, cause string) {
+func (act *Activator) find(request *actor.MessageEnvelope) (grain *activation, cause string) {
 	to := routing.ParseDestination(request.GetHeader(routing.DestinationHeader))
 	id := roster.ShardID{Kind: to.Kind, Index: roster.ShardOf(to.Identity)}
 	act.mu.Lock()
@@ -129,7 +129,7 @@ func (act *activator) find(request *actor.MessageEnvelope) (grain *activation, c
 	}
 	grain = s.grains[to.Identity]
 	switch {
-	case s.move.hasBegun() && !s.move.admits(routing.TimingOf(request, act.cluster), grain != nil):
+	case s.move.hasBegun() && !s.move.admits(routing.TimingOf(request, act.Cluster), grain != nil):
 		return nil, ""
 	case grain == nil && routing.WantsPID(request.Message):
 		return act.activate(s, to, forPID)
@@ -144,7 +144,7 @@ func (act *activator) find(request *actor.MessageEnvelope) (grain *activation, c
 // activate starts a new activation of a grain. It returns nil if the lease has ended or the shard
 // has run out of tokens. While the grain backs off after a failed start, it returns nil and the
 // cause. The caller holds mu.
-func (act *activator) activate(
+func (act *Activator) activate(
 	s *ownedShard, to routing.Destination, why purpose,
 ) (grain *activation, cause string) {
 	if s.activations == roster.ActivationsMax {
@@ -156,7 +156,7 @@ func (act *activator) activate(
 	}
 	s.activations++
 	act.active++
-	act.onCount(act.active)
+	act.OnCount(act.active)
 	var a *activation
 	a = newActivation(act, to, s.since.Token(s.activations), act.lease, func(pid *actor.PID) {
 		act.onStopped(s, a, why)
@@ -171,17 +171,17 @@ func (act *activator) activate(
 	a.move = s.move
 	go func() {
 		a.start()
-		act.onSpawn(to.Kind, a.began)
+		act.OnSpawn(to.Kind, a.began)
 		a.open()
 	}()
 	return a, ""
 }
 
-func (act *activator) onStopped(s *ownedShard, a *activation, why purpose) {
+func (act *Activator) onStopped(s *ownedShard, a *activation, why purpose) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	act.active--
-	act.onCount(act.active)
+	act.OnCount(act.active)
 	delete(s.grains, a.grain.Identity)
 	act.failures.record(a, why)
 	act.onProgress(s)
@@ -190,9 +190,9 @@ func (act *activator) onStopped(s *ownedShard, a *activation, why purpose) {
 // announce publishes an event about a stopped grain, as Proto.Cluster's disthash lookup does. The
 // event goes to this process, and to every other process whose lease is neither suspected nor
 // ended.
-func (act *activator) announce(event *cluster.ActivationTerminated) {
-	system := act.cluster.ActorSystem
-	for _, p := range act.router.Current().Processes {
+func (act *Activator) announce(event *cluster.ActivationTerminated) {
+	system := act.Cluster.ActorSystem
+	for _, p := range act.Router.Current().Processes {
 		if !p.HasEnded && p.Suspicion == 0 && p.Applicant.Address != system.Address() {
 			system.Root.Send(actor.NewPID(p.Applicant.Address, "eventstream"), event)
 		}
@@ -200,9 +200,9 @@ func (act *activator) announce(event *cluster.ActivationTerminated) {
 	go system.EventStream.Publish(event) // the program's handlers may take any time
 }
 
-// run moves shards, and keeps singletons active. isCutOff reports whether remoting has stopped
+// Run moves shards, and keeps singletons active. isCutOff reports whether remoting has stopped
 // reaching this process.
-func (act *activator) run(ctx context.Context, g *roster.Group, isCutOff func() bool) {
+func (act *Activator) Run(ctx context.Context, g *roster.Group, isCutOff func() bool) {
 	for clock.Wait(ctx, clock.Tick, act.changed) {
 		// If a release has failed, do not begin to move another batch of shards: they could not be
 		// released either.
@@ -210,7 +210,7 @@ func (act *activator) run(ctx context.Context, g *roster.Group, isCutOff func() 
 			if !isCutOff() {
 				// Let remoting send the ActivationTerminated events of the last batch first, or requests would
 				// queue behind them.
-				act.router.Flush(ctx)
+				act.Router.Flush(ctx)
 			}
 			act.beginBatch()
 		}
@@ -218,10 +218,10 @@ func (act *activator) run(ctx context.Context, g *roster.Group, isCutOff func() 
 	}
 }
 
-func (act *activator) activateSingletons() {
+func (act *Activator) activateSingletons() {
 	act.mu.Lock()
 	defer act.mu.Unlock()
-	for _, grain := range act.singletons {
+	for _, grain := range act.Singletons {
 		s := act.shards[roster.ShardID{Kind: grain.Kind, Index: roster.ShardOf(grain.Identity)}]
 		if s != nil && !s.move.hasBegun() && s.grains[grain.Identity] == nil {
 			to := routing.Destination{
@@ -232,8 +232,8 @@ func (act *activator) activateSingletons() {
 	}
 }
 
-// newestLease returns nil before the first lease, and after Close.
-func (act *activator) newestLease() *lease.Lease {
+// NewestLease returns nil before the first lease, and after Close.
+func (act *Activator) NewestLease() *lease.Lease {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	return act.lease
@@ -241,21 +241,21 @@ func (act *activator) newestLease() *lease.Lease {
 
 // CountShards returns the number of shards that this process owns, and how many of them wait for
 // their move.
-func (act *activator) CountShards() (all, queued int) {
+func (act *Activator) CountShards() (all, queued int) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	return len(act.shards), len(act.queued)
 }
 
-// countGrains returns the number of activations, including those that are stopping.
-func (act *activator) countGrains() int {
+// CountGrains returns the number of activations, including those that are stopping.
+func (act *Activator) CountGrains() int {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	return act.active
 }
 
-// sinceRejection returns the time since the activator last rejected a message.
-func (act *activator) sinceRejection() time.Duration {
+// SinceRejection returns the time since the activator last rejected a message.
+func (act *Activator) SinceRejection() time.Duration {
 	return clock.Now() - clock.Instant(act.lastRejection.Load())
 }
 

@@ -1,4 +1,4 @@
-package raftcluster
+package hosting
 
 import (
 	"fmt"
@@ -10,28 +10,28 @@ import (
 	"example.com/raftactor/cluster/internal/roster"
 )
 
-// A checkup summarizes the stuck and the failing grains of this process, by kind.
-type checkup struct{ stuck, failing map[string]ailment }
+// A Checkup summarizes the stuck and the failing grains of this process, by kind.
+type Checkup struct{ Stuck, Failing map[string]Ailment }
 
-// An ailment counts the grains of one kind that have a problem, and describes the grain with the
+// An Ailment counts the grains of one kind that have a problem, and describes the grain with the
 // lowest identity as an example.
-type ailment struct {
-	grains           int
+type Ailment struct {
+	Grains           int
 	identity, detail string
 }
 
-func addAilment(byKind map[string]ailment, id grainID, detail string) {
+func addAilment(byKind map[string]Ailment, id grainID, detail string) {
 	a := byKind[id.kind]
-	if a.grains++; a.grains == 1 || id.identity < a.identity {
+	if a.Grains++; a.Grains == 1 || id.identity < a.identity {
 		a.identity, a.detail = id.identity, detail
 	}
 	byKind[id.kind] = a
 }
 
-// check inspects all grains. It holds the lock for one shard at a time, so that it delays requests
+// Check inspects all grains. It holds the lock for one shard at a time, so that it delays requests
 // only briefly.
-func (act *activator) check() checkup {
-	c := checkup{stuck: map[string]ailment{}, failing: map[string]ailment{}}
+func (act *Activator) Check() Checkup {
+	c := Checkup{Stuck: map[string]Ailment{}, Failing: map[string]Ailment{}}
 	act.mu.Lock()
 	shards := slices.Clone(act.lost)
 	for _, s := range act.shards {
@@ -46,7 +46,7 @@ func (act *activator) check() checkup {
 		}
 		if a := s.grains[id.identity]; a == nil ||
 			a.cause() == "" && !a.hasServed.Load() && clock.Now()-a.began < time.Second {
-			addAilment(c.failing, id, last.cause)
+			addAilment(c.Failing, id, last.cause)
 		}
 	}
 	act.mu.Unlock()
@@ -56,40 +56,40 @@ func (act *activator) check() checkup {
 	return c
 }
 
-func (act *activator) checkShard(s *ownedShard, c checkup) {
+func (act *Activator) checkShard(s *ownedShard, c Checkup) {
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	at := clock.Now()
 	for identity, a := range s.grains {
 		id := grainID{s.id.Kind, identity}
-		if age := a.turnAge(at); age > act.drainTimeout {
-			addAilment(c.stuck, id, age.Truncate(time.Second/10).String())
+		if age := a.turnAge(at); age > act.DrainTimeout {
+			addAilment(c.Stuck, id, age.Truncate(time.Second/10).String())
 		}
 		if cause := a.cause(); cause != "" {
-			addAilment(c.failing, id, cause)
+			addAilment(c.Failing, id, cause)
 		}
 	}
 }
 
-// problems describes the stuck and the failing grains, for the status.
-func (c checkup) problems() (problems []string) {
-	for _, kind := range slices.Sorted(maps.Keys(c.stuck)) {
-		a := c.stuck[kind]
+// Problems describes the stuck and the failing grains, for the status.
+func (c Checkup) Problems() (problems []string) {
+	for _, kind := range slices.Sorted(maps.Keys(c.Stuck)) {
+		a := c.Stuck[kind]
 		problems = append(problems, fmt.Sprintf("%s has been stuck in one message, or in its "+
 			"start or stop, for %s",
 			a.subject(kind), a.detail))
 	}
-	for _, kind := range slices.Sorted(maps.Keys(c.failing)) {
-		a := c.failing[kind]
+	for _, kind := range slices.Sorted(maps.Keys(c.Failing)) {
+		a := c.Failing[kind]
 		problems = append(problems, fmt.Sprintf("%s fails to start: %q", a.subject(kind), a.detail))
 	}
 	return problems
 }
 
-func (a ailment) subject(kind string) string {
+func (a Ailment) subject(kind string) string {
 	subject := fmt.Sprintf("the grain %q of kind %q", a.identity, kind)
-	if a.grains > 1 {
-		subject += fmt.Sprintf(", like %d others,", a.grains-1)
+	if a.Grains > 1 {
+		subject += fmt.Sprintf(", like %d others,", a.Grains-1)
 	}
 	return subject
 }

@@ -1,4 +1,4 @@
-package raftcluster
+package hosting
 
 import (
 	"fmt"
@@ -125,8 +125,8 @@ func activate(t *testing.T, held *lease.Lease, props *actor.Props) (*activation,
 		remote.Configure("127.0.0.1", 0), cluster.WithKinds(cluster.NewKind("k", props))))
 	c.StartMember() // only a member has kinds
 	t.Cleanup(func() { c.Shutdown(false) })
-	act := newActivator(activatorConfig{
-		cluster: c, router: routing.NewRouter(system, nil), chains: new(chain.Tracker),
+	act := NewActivator(Config{
+		Cluster: c, Router: routing.NewRouter(system, nil), Chains: new(chain.Tracker),
 	})
 	stopped := make(chan struct{})
 	grain := newActivation(act, routing.Destination{Lease: 1, Kind: "k", Identity: "g"}, 1, held,

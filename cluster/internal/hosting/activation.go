@@ -1,4 +1,4 @@
-package raftcluster
+package hosting
 
 import (
 	"errors"
@@ -83,15 +83,15 @@ type earlyMessage struct {
 type drainSignal struct{ move }
 
 func newActivation(
-	act *activator, to routing.Destination, token uint64, l *lease.Lease,
+	act *Activator, to routing.Destination, token uint64, l *lease.Lease,
 	onStopped func(*actor.PID),
 ) *activation {
 	grain := cluster.NewClusterIdentity(to.Identity, to.Kind)
 	a := &activation{
-		cluster: act.cluster, plain: act.router.Plain, grain: grain, token: token, lease: l,
+		cluster: act.Cluster, plain: act.Router.Plain, grain: grain, token: token, lease: l,
 		name:      "grain/" + grain.AsKey() + "$" + strconv.FormatUint(token, 10),
 		onStopped: onStopped, spawned: make(chan struct{}),
-		started: make(chan struct{}), began: clock.Now(), chains: act.chains,
+		started: make(chan struct{}), began: clock.Now(), chains: act.Chains,
 	}
 	a.turnBegan.Store(int64(a.began))
 	return a
