@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/voters"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
@@ -85,7 +86,9 @@ func (a answers) uninformed() string {
 	return ""
 }
 
-func hasLeader(s *raft.Status) bool { return s.GroupId != 0 && s.Leader != 0 && !isRemoved(s) }
+func hasLeader(s *raft.Status) bool {
+	return s.GroupId != 0 && s.Leader != 0 && !voters.IsRemoved(s)
+}
 
 // guests returns the members that this group should add, so that its leader contacts them. There
 // are two kinds. Founders that are waiting to bootstrap then join this group instead. Members of a
@@ -141,7 +144,7 @@ func (a answers) rollCall(founders map[uint64]string) rollCall {
 }
 
 func (a answers) votesIn(group, member *raft.Status) bool {
-	return member.GroupId == a.own.GroupId && !isRemoved(member) &&
+	return member.GroupId == a.own.GroupId && !voters.IsRemoved(member) &&
 		raftstatus.Member(group, member.Id).GetVoter()
 }
 
@@ -179,7 +182,7 @@ func (a answers) prospect() prospect {
 		total++
 		k := slices.IndexFunc(a.all, func(o *raft.Status) bool { return o.Address == m.Address })
 		switch {
-		case k < 0 || isRemoved(a.all[k]):
+		case k < 0 || voters.IsRemoved(a.all[k]):
 		case m.Incarnation == 0 || m.Incarnation == a.all[k].Incarnation:
 			up++
 		case a.all[k].Id == m.Id: // a member with a different ID has only reused the address

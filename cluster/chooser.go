@@ -15,6 +15,7 @@ import (
 	"example.com/raftactor/cluster/internal/lease"
 	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/cluster/internal/routing"
+	"example.com/raftactor/cluster/internal/voters"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
@@ -233,7 +234,7 @@ func (c *chooser) addMembers(ctx context.Context, a answers) {
 	if !hasLeader(a.own) {
 		// Wait until this member knows of its removal. A voter that had missed its removal would
 		// mistake its return as a learner for a demotion by an operator.
-		mayReturn := isRemoved(a.own) || c.newestLease() == nil
+		mayReturn := voters.IsRemoved(a.own) || c.newestLease() == nil
 		via = a.withLeader(a.own.GroupId)
 		if !mayReturn || via == nil || raftstatus.Member(via, a.own.Id) != nil {
 			return

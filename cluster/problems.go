@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/raftactor/cluster/internal/voters"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
@@ -52,7 +53,7 @@ func (p *Provider) ownNotes(ctx context.Context) []string {
 	if err != nil { // ownProblems reports this error
 		return nil
 	}
-	return zoneNotes(p.router, status)
+	return voters.ZoneNotes(p.router, status)
 }
 
 // placementProblems returns the cluster-wide problems, which every process sees.

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.com/raftactor/cluster/internal/voters"
 )
 
 // spreadOver gives the machines one letter each as their zone, and adds the missing ones.
@@ -80,7 +82,7 @@ func TestTooFewZonesAreANoteAndOneWarningUntilAThirdOneJoins(t *testing.T) {
 				n.awaitNote(e.T, `all grains would stop with the zone "a"`)
 				e.awaitHealth()
 				log.take()
-				time.Sleep(3 * zoneNoteDelay)
+				time.Sleep(3 * voters.ZoneNoteDelay)
 				if got := log.take(); len(got) != 1 || !strings.Contains(got[0], "every zone") {
 					e.Errorf("got %q, want one warning about the zones", got)
 				}

@@ -1,4 +1,4 @@
-package raftcluster
+package voters
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 
 // removeMember removes at most one member that has no lease, and has left or is silent. That frees
 // its vote for a new process. A member that returns adds itself again.
-func (mgr *voterManager) removeMember(ctx context.Context, v *routing.View, status *raft.Status) {
+func (mgr *Manager) removeMember(ctx context.Context, v *routing.View, status *raft.Status) {
 	var chosen *raft.MemberInfo
 	for _, m := range status.Members {
 		hasLease := slices.ContainsFunc(v.Processes, func(p roster.Process) bool {
@@ -21,44 +21,44 @@ func (mgr *voterManager) removeMember(ctx context.Context, v *routing.View, stat
 		hasLeft := slices.ContainsFunc(v.Processes, func(p roster.Process) bool {
 			return p.IsMember(m.Id) && p.HasLeft()
 		})
-		isGone := !hasLease && (hasLeft || mgr.silent.Elapsed(m.Id) > mgr.leaseDuration)
+		isGone := !hasLease && (hasLeft || mgr.silent.Elapsed(m.Id) > mgr.LeaseDuration)
 		isPreferred := chosen == nil || m.Contact == raft.MemberInfo_UNREACHABLE
-		if isGone && isPreferred && (isDispensable(status, m) || mgr.hasReplacement(ctx, status)) {
+		if isGone && isPreferred && (IsDispensable(status, m) || mgr.hasReplacement(ctx, status)) {
 			chosen = m
 		}
 	}
 	if chosen != nil {
-		ctx, cancel := context.WithTimeout(ctx, mgr.leaseDuration/2)
+		ctx, cancel := context.WithTimeout(ctx, mgr.LeaseDuration/2)
 		defer cancel()
-		err := mgr.group.Remove(ctx, chosen.Id)
-		mgr.logger.Info("proposed the removal of a member", "member", chosen.Id, "error", err)
+		err := mgr.Group.Remove(ctx, chosen.Id)
+		mgr.Logger.Info("proposed the removal of a member", "member", chosen.Id, "error", err)
 	}
 }
 
-// isDispensable reports whether the group can remove the absent member m and still survive as many
+// IsDispensable reports whether the group can remove the absent member m and still survive as many
 // further failures. One of three voters is not dispensable: it may return, so it stays until it has
 // a replacement.
-func isDispensable(status *raft.Status, m *raft.MemberInfo) bool {
+func IsDispensable(status *raft.Status, m *raft.MemberInfo) bool {
 	voters := len(raftstatus.Voters(status))
 	return !m.Voter || voters == 2 || voters > 3
 }
 
 // hasReplacement reports whether a learner is up to date, and is waiting to become a voter. A
 // learner does not promote itself while a voter is down.
-func (mgr *voterManager) hasReplacement(ctx context.Context, status *raft.Status) bool {
-	ctx, cancel := context.WithTimeout(ctx, mgr.electionTimeout)
+func (mgr *Manager) hasReplacement(ctx context.Context, status *raft.Status) bool {
+	ctx, cancel := context.WithTimeout(ctx, mgr.ElectionTimeout)
 	defer cancel()
 	return slices.ContainsFunc(status.Members, func(m *raft.MemberInfo) bool {
 		if m.Voter || !raftstatus.IsUpToDate(status, m) {
 			return false
 		}
-		if _, isReliable := mgr.seatOf(mgr.router.Current(), status, m); isReliable {
+		if _, isReliable := mgr.seatOf(mgr.Router.Current(), status, m); isReliable {
 			return true // moveVote promotes it
 		}
-		own, _ := mgr.group.MemberStatus(ctx, m.Id) // a silent learner cannot replace a voter
+		own, _ := mgr.Group.MemberStatus(ctx, m.Id) // a silent learner cannot replace a voter
 		return raftstatus.Has(own, raft.Problem_AWAITING_VOTE)
 	})
 }
 
-// isRemoved reports whether a member knows that its group has removed it.
-func isRemoved(own *raft.Status) bool { return raftstatus.Has(own, raft.Problem_REMOVED) }
+// IsRemoved reports whether a member knows that its group has removed it.
+func IsRemoved(own *raft.Status) bool { return raftstatus.Has(own, raft.Problem_REMOVED) }

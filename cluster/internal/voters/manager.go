@@ -1,4 +1,4 @@
-package raftcluster
+package voters
 
 import (
 	"context"
@@ -11,18 +11,18 @@ import (
 	"example.com/raftactor/cluster/internal/routing"
 )
 
-// A voterManager promotes, demotes and removes the members of the cluster's group, while the local
+// A Manager promotes, demotes and removes the members of the cluster's group, while the local
 // member leads. Its changes are safe even if the member has lost the leadership meanwhile. One
 // goroutine at a time uses it.
-type voterManager struct {
-	group  *roster.Group
-	router *routing.Router
-	logger *slog.Logger
-	// leaseDuration is the time after which a silent member without a lease counts as gone.
-	leaseDuration   time.Duration
-	electionTimeout time.Duration
-	// prefersFive keeps five voters even if one zone then has most of them.
-	prefersFive bool
+type Manager struct {
+	Group  *roster.Group
+	Router *routing.Router
+	Logger *slog.Logger
+	// LeaseDuration is the time after which a silent member without a lease counts as gone.
+	LeaseDuration   time.Duration
+	ElectionTimeout time.Duration
+	// PrefersFive keeps five voters even if one zone then has most of them.
+	PrefersFive bool
 
 	silent clock.Stopwatch[uint64]
 	// misplaced measures how long the next promotion or demotion of a member has been due.
@@ -32,8 +32,8 @@ type voterManager struct {
 	hasLoggedZones bool
 }
 
-// observe records which members are silent. status is empty unless the local member leads.
-func (mgr *voterManager) observe(status *raft.Status) {
+// Observe records which members are silent. status is empty unless the local member leads.
+func (mgr *Manager) Observe(status *raft.Status) {
 	var silent []uint64
 	for _, m := range status.Members {
 		if m.Contact == raft.MemberInfo_UNREACHABLE {
@@ -43,9 +43,9 @@ func (mgr *voterManager) observe(status *raft.Status) {
 	mgr.silent = mgr.silent.Next(silent)
 }
 
-// proposeDue changes at most one vote, and removes at most one member. leader is the status of the
+// ProposeDue changes at most one vote, and removes at most one member. leader is the status of the
 // local member.
-func (mgr *voterManager) proposeDue(ctx context.Context, v *routing.View, leader *raft.Status) {
+func (mgr *Manager) ProposeDue(ctx context.Context, v *routing.View, leader *raft.Status) {
 	mgr.moveVote(ctx, v, leader)
 	mgr.logZoneNotes(leader)
 	mgr.removeMember(ctx, v, leader)

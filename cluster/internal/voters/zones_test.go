@@ -1,4 +1,4 @@
-package raftcluster
+package voters
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package raftcluster
+package voters
 
 import (
 	"context"
@@ -25,8 +25,8 @@ const (
 	// demotionDelay gives a new voter time to notice its promotion before it is demoted. Otherwise
 	// it would ask for a promotion again.
 	demotionDelay = time.Second
-	// zoneNoteDelay is how long a note about zones must apply before it is logged.
-	zoneNoteDelay = time.Minute
+	// ZoneNoteDelay is how long a note about zones must apply before it is logged.
+	ZoneNoteDelay = time.Minute
 )
 
 // A seat is a voter, or a learner that may become one. A seat without a zone counts as a zone of
@@ -39,10 +39,8 @@ type seat struct {
 
 // seatOf returns the seat of a member, and reports whether the leader can rely on the member: it is
 // up to date, holds a lease, has a known zone, and may vote.
-func (mgr *voterManager) seatOf(
-	v *routing.View, leader *raft.Status, m *raft.MemberInfo,
-) (seat, bool) {
-	zone, isKnown := mgr.router.ZoneOf(v, m.Id)
+func (mgr *Manager) seatOf(v *routing.View, leader *raft.Status, m *raft.MemberInfo) (seat, bool) {
+	zone, isKnown := mgr.Router.ZoneOf(v, m.Id)
 	stays := slices.ContainsFunc(v.Processes, func(p roster.Process) bool {
 		return p.IsMember(m.Id) && !p.HasEnded && !p.IsLeaving && p.Suspicion == 0
 	})
@@ -52,7 +50,7 @@ func (mgr *voterManager) seatOf(
 
 // seats returns the seats of the leader, the other voters, and the reliable learners, in this
 // order. It returns nil if any voter is not reliable.
-func (mgr *voterManager) seats(v *routing.View, leader *raft.Status) []seat {
+func (mgr *Manager) seats(v *routing.View, leader *raft.Status) []seat {
 	var voters, learners []seat
 	for _, m := range leader.Members {
 		switch next, isReliable := mgr.seatOf(v, leader, m); {
@@ -71,9 +69,9 @@ func (mgr *voterManager) seats(v *routing.View, leader *raft.Status) []seat {
 }
 
 // moveVote promotes or demotes one member, if that spreads the voters better across the zones.
-func (mgr *voterManager) moveVote(ctx context.Context, v *routing.View, leader *raft.Status) {
+func (mgr *Manager) moveVote(ctx context.Context, v *routing.View, leader *raft.Status) {
 	fewest := votersMin
-	if mgr.prefersFive {
+	if mgr.PrefersFive {
 		fewest = votersMax
 	}
 	next, isDue := nextVoteChange(mgr.seats(v, leader), fewest)
@@ -82,16 +80,16 @@ func (mgr *voterManager) moveVote(ctx context.Context, v *routing.View, leader *
 		return
 	}
 	mgr.misplaced = nil
-	ctx, cancel := context.WithTimeout(ctx, mgr.leaseDuration/2)
+	ctx, cancel := context.WithTimeout(ctx, mgr.LeaseDuration/2)
 	defer cancel()
-	client := raft.NewClient(mgr.router.System, mgr.group.PID())
+	client := raft.NewClient(mgr.Router.System, mgr.Group.PID())
 	defer client.Close()
 	change := client.Promote
 	if next.isVoter {
 		change = client.Demote
 	}
 	err := change(ctx, raft.ID(next.member))
-	mgr.logger.Info("proposed a change of a vote", "member", next.member, "zone", next.zone,
+	mgr.Logger.Info("proposed a change of a vote", "member", next.member, "zone", next.zone,
 		"votes", !next.isVoter, "error", err)
 }
 
@@ -146,10 +144,10 @@ func vitalZones(voters []seat) []string {
 	})
 }
 
-// zoneNotes returns a note for each zone whose loss would stop the group, unless the group has a
+// ZoneNotes returns a note for each zone whose loss would stop the group, unless the group has a
 // single voter. These are notes and not problems, because a deployment may have only one or two
 // zones.
-func zoneNotes(r *routing.Router, status *raft.Status) (notes []string) {
+func ZoneNotes(r *routing.Router, status *raft.Status) (notes []string) {
 	var voters []seat
 	for _, m := range raftstatus.Voters(status) {
 		zone, _ := r.ZoneOf(r.Current(), m.Id)
@@ -166,13 +164,13 @@ func zoneNotes(r *routing.Router, status *raft.Status) (notes []string) {
 	return notes
 }
 
-// logZoneNotes logs the first note about zones, once. It waits for zoneNoteDelay, so that a
+// logZoneNotes logs the first note about zones, once. It waits for ZoneNoteDelay, so that a
 // temporary imbalance during a deployment is not logged.
-func (mgr *voterManager) logZoneNotes(leader *raft.Status) {
-	notes := zoneNotes(mgr.router, leader)
+func (mgr *Manager) logZoneNotes(leader *raft.Status) {
+	notes := ZoneNotes(mgr.Router, leader)
 	mgr.noted = mgr.noted.Next(notes)
-	if len(notes) > 0 && !mgr.hasLoggedZones && mgr.noted.Elapsed(notes[0]) >= zoneNoteDelay {
+	if len(notes) > 0 && !mgr.hasLoggedZones && mgr.noted.Elapsed(notes[0]) >= ZoneNoteDelay {
 		mgr.hasLoggedZones = true
-		mgr.logger.Warn("the cluster cannot lose every zone", "detail", notes[0])
+		mgr.Logger.Warn("the cluster cannot lose every zone", "detail", notes[0])
 	}
 }
