@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/cluster/internal/founding"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -99,7 +100,7 @@ func withoutVotes(e *estate) (founders, others []*machine) {
 		e.Fatal(err)
 	}
 	for _, m := range status.Members {
-		if m.Voter == (m.Id <= founderIDMax) {
+		if m.Voter == (m.Id <= founding.FounderIDMax) {
 			e.Fatalf("got the members %v, want all but the founders to vote", status.Members)
 		}
 	}

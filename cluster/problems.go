@@ -27,8 +27,8 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	case !p.isReady() && !p.reach.IsCutOff():
 		problems = append(problems, "this process has no lease, so it runs no grains")
 	}
-	if d := p.decision.Load(); d != nil && d.problem != "" {
-		problems = append(problems, d.problem)
+	if d := p.decision.Load(); d != nil && d.Problem != "" {
+		problems = append(problems, d.Problem)
 	}
 	problems = append(problems, p.reach.Problems()...)
 	if p.copies != nil {

@@ -1,4 +1,4 @@
-package raftcluster
+package founding
 
 import (
 	"context"
@@ -23,45 +23,45 @@ const (
 	// roundPause is the time between two rounds of questions. An empty founder waits four election
 	// timeouts for an existing cluster to contact it, which by default is ten times as long.
 	roundPause = 200 * time.Millisecond
-	// founderIDMax is the highest ID that the chooser assumes to belong to a founder. A member that
+	// FounderIDMax is the highest ID that the chooser assumes to belong to a founder. A member that
 	// joins without an ID in its options gets a higher ID.
-	founderIDMax = 3
+	FounderIDMax = 3
 )
 
-// chooserConfig describes a member to a [chooser].
-type chooserConfig struct {
-	group  *roster.Group
-	router *routing.Router
-	logger *slog.Logger
-	// latest receives each decision.
-	latest *atomic.Pointer[decision]
+// Config describes a member to a [Chooser].
+type Config struct {
+	Group  *roster.Group
+	Router *routing.Router
+	Logger *slog.Logger
+	// Latest receives each decision.
+	Latest *atomic.Pointer[Decision]
 
-	// contacts lists the addresses in Founders and Join. founders maps the founders' IDs to their
+	// Contacts lists the addresses in Founders and Join. Founders maps the founders' IDs to their
 	// addresses.
-	contacts []string
-	founders map[uint64]string
-	// hasStoppedInOrder is true if the previous run of this process has shut down cleanly.
-	isFounder, hasStoppedInOrder bool
+	Contacts []string
+	Founders map[uint64]string
+	// HasStoppedInOrder is true if the previous run of this process has shut down cleanly.
+	IsFounder, HasStoppedInOrder bool
 
-	leaseDuration, electionTimeout time.Duration
-	// timeout limits the wait for an answer. It is also the delay between an election and a new
+	LeaseDuration, ElectionTimeout time.Duration
+	// Timeout limits the wait for an answer. It is also the delay between an election and a new
 	// lease, which gives the processes of an older founding time to end their leases.
-	timeout time.Duration
+	Timeout time.Duration
 
-	// storeFounder stores the address of a founder for later starts. storedFounder is the last
+	// StoreFounder stores the address of a founder for later starts. StoredFounder is the last
 	// stored address, or "".
-	storeFounder  func(address string)
-	storedFounder string
-	// newestLease returns nil before the first lease of the process.
-	newestLease func() *lease.Lease
-	// isLeaving reports whether the process is closing.
-	isLeaving func() bool
-	// announceTo is called in each round, with the address of a contact that must learn of this
+	StoreFounder  func(address string)
+	StoredFounder string
+	// NewestLease returns nil before the first lease of the process.
+	NewestLease func() *lease.Lease
+	// IsLeaving reports whether the process is closing.
+	IsLeaving func() bool
+	// AnnounceTo is called in each round, with the address of a contact that must learn of this
 	// process's durable grains, or with "". It must not wait for that contact.
-	announceTo func(ctx context.Context, address string)
+	AnnounceTo func(ctx context.Context, address string)
 }
 
-// A chooser chooses the founding that this process follows. It keeps the processes with the same
+// A Chooser chooses the founding that this process follows. It keeps the processes with the same
 // cluster name from splitting into two clusters. The Raft group cannot prevent that: it contacts
 // only its members, and it removes founders that are down, so they could bootstrap a second group
 // when they return. Each process therefore asks its contacts (the addresses in Founders and Join)
@@ -75,9 +75,9 @@ type chooserConfig struct {
 //   - adds its own member again after a removal.
 //
 // A founding is one bootstrap of the group, and is identified by its group ID. A rival is a member
-// of a different founding. The fields are owned by run.
-type chooser struct {
-	chooserConfig
+// of a different founding. The fields are owned by Run.
+type Chooser struct {
+	Config
 	client *raft.Client
 
 	// founder is the address of a founder that this process has seen, or "". It serves as a contact
@@ -94,17 +94,17 @@ type chooser struct {
 	yieldsUntil clock.Instant
 }
 
-// newChooser returns a chooser. The caller must call [chooser.run], which releases its resources.
-func newChooser(config chooserConfig) *chooser {
-	return &chooser{
-		chooserConfig: config, client: raft.NewClient(config.router.System),
-		founder: config.storedFounder,
+// NewChooser returns a chooser. The caller must call [Chooser.Run], which releases its resources.
+func NewChooser(config Config) *Chooser {
+	return &Chooser{
+		Config: config, client: raft.NewClient(config.Router.System),
+		founder: config.StoredFounder,
 	}
 }
 
-// run asks the contacts until ctx ends or the member's data is obsolete. join is then the
+// Run asks the contacts until ctx ends or the member's data is obsolete. join is then the
 // address of the cluster to join, if there is one.
-func (c *chooser) run(ctx context.Context) (join string, isObsolete bool) {
+func (c *Chooser) Run(ctx context.Context) (join string, isObsolete bool) {
 	defer c.client.Close()
 	var changes sync.WaitGroup
 	defer changes.Wait()
@@ -113,21 +113,21 @@ func (c *chooser) run(ctx context.Context) (join string, isObsolete bool) {
 	isIdle := make(chan struct{}, 1) // a slow membership change must not delay the rounds
 	for isRunning := true; isRunning; isRunning = clock.Wait(ctx, c.pause(), nil) {
 		a, err := c.askContacts(ctx)
-		if err != nil || c.isLeaving() {
+		if err != nil || c.IsLeaving() {
 			continue
 		}
-		c.announceTo(ctx, a.uninformed())
+		c.AnnounceTo(ctx, a.uninformed())
 		d := c.decide(a)
-		if former := c.latest.Swap(&d); d.problem != "" &&
-			(former == nil || former.problem != d.problem) {
-			c.logger.Warn(d.problem)
+		if former := c.Latest.Swap(&d); d.Problem != "" &&
+			(former == nil || former.Problem != d.Problem) {
+			c.Logger.Warn(d.Problem)
 		}
 		if d.isObsolete && ctx.Err() == nil {
 			level := slog.LevelWarn
 			if a.own.GroupId == 0 { // an empty member has no data to lose
 				level = slog.LevelInfo
 			}
-			c.logger.Log(ctx, level, "this member begins again without its data",
+			c.Logger.Log(ctx, level, "this member begins again without its data",
 				"join", d.join)
 			return d.join, true
 		}
@@ -145,8 +145,8 @@ func (c *chooser) run(ctx context.Context) (join string, isObsolete bool) {
 
 // pause returns the time until the next round. It is shortened so that a round begins as soon as
 // the process may ask for its lease.
-func (c *chooser) pause() time.Duration {
-	if left := c.ledSince + c.timeout - clock.Now(); c.ledSince != 0 && left > 0 {
+func (c *Chooser) pause() time.Duration {
+	if left := c.ledSince + c.Timeout - clock.Now(); c.ledSince != 0 && left > 0 {
 		return min(left, roundPause)
 	}
 	return roundPause
@@ -154,15 +154,15 @@ func (c *chooser) pause() time.Duration {
 
 // askContacts runs one round. While this process has a leader and a lease, and sees no rival, it
 // skips the contacts that hold a lease in its own group.
-func (c *chooser) askContacts(ctx context.Context) (answers, error) {
-	own, err := c.group.Status(ctx)
+func (c *Chooser) askContacts(ctx context.Context) (answers, error) {
+	own, err := c.Group.Status(ctx)
 	if err != nil {
 		return answers{}, err
 	}
 	c.recordFounder(own)
-	contacts := append(slices.Clone(c.contacts), c.founder)
-	if hasLeader(own) && c.newestLease().IsValid() {
-		v := c.router.Current()
+	contacts := append(slices.Clone(c.Contacts), c.founder)
+	if hasLeader(own) && c.NewestLease().IsValid() {
+		v := c.Router.Current()
 		isKnown := func(address string) bool { return hasLeaseAt(v.State, own, address) }
 		a := c.ask(ctx, own, slices.DeleteFunc(slices.Clone(contacts), isKnown), nil)
 		if !slices.ContainsFunc(a.all, a.isRival) {
@@ -179,12 +179,12 @@ func (c *chooser) askContacts(ctx context.Context) (answers, error) {
 }
 
 // recordFounder stores the address of a founder on disk, if the options name no founders.
-func (c *chooser) recordFounder(own *raft.Status) {
-	isFounder := func(m *raft.MemberInfo) bool { return m.Id <= founderIDMax }
+func (c *Chooser) recordFounder(own *raft.Status) {
+	isFounder := func(m *raft.MemberInfo) bool { return m.Id <= FounderIDMax }
 	k := slices.IndexFunc(own.Members, isFounder)
-	if len(c.founders) == 0 && k >= 0 && own.Members[k].Address != c.founder {
+	if len(c.Founders) == 0 && k >= 0 && own.Members[k].Address != c.founder {
 		c.founder = own.Members[k].Address
-		c.storeFounder(c.founder)
+		c.StoreFounder(c.founder)
 	}
 }
 
@@ -196,8 +196,8 @@ func hasLeaseAt(current *roster.State, own *raft.Status, address string) bool {
 	})
 }
 
-func (c *chooser) ask(ctx context.Context, own *raft.Status, contacts, others []string) answers {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+func (c *Chooser) ask(ctx context.Context, own *raft.Status, contacts, others []string) answers {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	addresses := slices.Concat(contacts, others)
 	replies := make([]*raft.Status, len(addresses))
@@ -209,7 +209,7 @@ func (c *chooser) ask(ctx context.Context, own *raft.Status, contacts, others []
 	}
 	asking.Wait()
 	a := answers{own: own, all: []*raft.Status{own}}
-	if slices.Contains(c.contacts, own.Address) || own.Address == c.founder {
+	if slices.Contains(c.Contacts, own.Address) || own.Address == c.founder {
 		a.contacts = append(a.contacts, own)
 	}
 	for i, answer := range replies {
@@ -223,18 +223,18 @@ func (c *chooser) ask(ctx context.Context, own *raft.Status, contacts, others []
 	return a
 }
 
-func (c *chooser) memberAt(address string) *actor.PID {
-	return actor.NewPID(address, raft.Name(c.group.Name(), 0))
+func (c *Chooser) memberAt(address string) *actor.PID {
+	return actor.NewPID(address, raft.Name(c.Group.Name(), 0))
 }
 
 // addMembers adds the members that [answers.guests] returns to the group. If this member was
 // removed, it asks the leader to add this member again instead.
-func (c *chooser) addMembers(ctx context.Context, a answers) {
+func (c *Chooser) addMembers(ctx context.Context, a answers) {
 	via, guests := a.own, a.guests()
 	if !hasLeader(a.own) {
 		// Wait until this member knows of its removal. A voter that had missed its removal would
 		// mistake its return as a learner for a demotion by an operator.
-		mayReturn := voters.IsRemoved(a.own) || c.newestLease() == nil
+		mayReturn := voters.IsRemoved(a.own) || c.NewestLease() == nil
 		via = a.withLeader(a.own.GroupId)
 		if !mayReturn || via == nil || raftstatus.Member(via, a.own.Id) != nil {
 			return
@@ -244,13 +244,13 @@ func (c *chooser) addMembers(ctx context.Context, a answers) {
 	if len(guests) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.leaseDuration/2)
+	ctx, cancel := context.WithTimeout(ctx, c.LeaseDuration/2)
 	defer cancel()
-	client := raft.NewClient(c.router.System, c.memberAt(via.Address))
+	client := raft.NewClient(c.Router.System, c.memberAt(via.Address))
 	defer client.Close()
 	for _, guest := range guests {
 		err := client.AddMember(ctx, raft.ID(guest.Id), guest.Address)
-		c.logger.Info("asked the raft group to add a member", "member", guest.Id,
+		c.Logger.Info("asked the raft group to add a member", "member", guest.Id,
 			"address", guest.Address, "error", err)
 	}
 }

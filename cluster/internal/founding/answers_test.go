@@ -1,4 +1,4 @@
-package raftcluster
+package founding
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package raftcluster
+package founding
 
 import (
 	"cmp"
@@ -99,7 +99,7 @@ func (a answers) guests() (guests []*raft.MemberInfo) {
 		case a.isRival(other):
 			guests = append(guests, &raft.MemberInfo{Id: other.Id, Address: other.Address})
 		case other.GroupId != 0:
-		case len(other.Members) == 0 && other.Id <= founderIDMax:
+		case len(other.Members) == 0 && other.Id <= FounderIDMax:
 			// This founder has started empty while another one still had data. It waits for that
 			// group, and cannot find it if all founders have discarded their data since.
 			guests = append(guests, &raft.MemberInfo{Id: other.Id, Address: other.Address})
