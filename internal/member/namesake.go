@@ -36,7 +36,7 @@ func optionsOf(cfg Config) options {
 			return isOwn(f.Address)
 		}),
 		startsEmpty: len(cfg.Founders) > 0 || resources.IsRepaired(cfg.Dir),
-		patience:    patienceTimeouts * cmp.Or(cfg.Limits.ElectionTimeout, electionTimeout),
+		patience:    patienceTimeouts * cmp.Or(cfg.Actor.Limits.ElectionTimeout, electionTimeout),
 	}
 }
 

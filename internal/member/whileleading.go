@@ -4,15 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"runtime/debug"
 	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/hashicorp/go-hclog"
 
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 // stopTimeout limits how long an actor that does not stop can delay its successor.
@@ -63,7 +63,7 @@ func (m *Member) keepAlive(f *Fence, props func(*Fence) *actor.Props) {
 type parent struct {
 	fence   *Fence
 	props   func(*Fence) *actor.Props
-	logger  hclog.Logger
+	logger  *slog.Logger
 	stopped chan struct{}
 }
 

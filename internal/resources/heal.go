@@ -3,13 +3,12 @@ package resources
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/group"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/persist"
 )
@@ -29,7 +28,7 @@ type Peers interface {
 // heal repairs a damaged store if the peers allow it, and otherwise returns the reason. Opening a
 // store does not read the states in its snapshots, so heal inspects every store, even one that
 // would open.
-func heal(dir string, peers Peers, logger hclog.Logger) error {
+func heal(dir string, peers Peers, logger *slog.Logger) error {
 	var damaged *persist.RepairPlan
 	var refusal error
 	aside, err := persist.Repair(dir, func(plan *persist.RepairPlan) bool {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -12,10 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/platform/idle"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/resources/groupfile"
 	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/internal/resources/tombstone"
@@ -40,7 +39,7 @@ const (
 // for concurrent use.
 type Repair struct {
 	dir    string
-	logger hclog.Logger
+	logger *slog.Logger
 	// hiddenIn is a directory whose damage may hide the names of further members, or "" (see
 	// [rescue.Loss]). lacksNames is true if hiddenIn is set, or if the files that the repair has set
 	// aside are gone.
@@ -74,7 +73,7 @@ func IsRepaired(dir string) bool {
 // emptied members once before it returns, and then periodically until ctx is done. h provides only
 // the store, and no connections.
 func resumeRepair(
-	ctx context.Context, h *Host, peers Peers, gate *idle.Gate, logger hclog.Logger,
+	ctx context.Context, h *Host, peers Peers, gate *idle.Gate, logger *slog.Logger,
 ) *Repair {
 	if !IsRepaired(h.dir()) {
 		return &Repair{}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/locks"
 	"example.com/raftactor/internal/platform/logging"
 	"example.com/raftactor/internal/platform/persystem"
@@ -26,7 +27,7 @@ type sharedStore struct {
 	mu     locks.Mutex    // held while the store is opened or closed
 	users  int            // guarded by mu
 	store  *persist.Store // does not change while there are users
-	logger *logging.Queue // guarded by mu
+	logger *async.Logger  // guarded by mu
 	// repair tracks the members that a repair has emptied, and is nil while the store is closed.
 	// stopRepair stops its requests to the peers.
 	repair     atomic.Pointer[Repair]
@@ -75,9 +76,12 @@ func (s *sharedStore) open(system *actor.ActorSystem, cfg Config) (err error) {
 	// If healing fails, try to open the store anyway: a damaged snapshot fails only its own member.
 	var unhealed error
 	if cfg.Heal {
-		unhealed = heal(cfg.Dir, cfg.Peers, s.logger)
+		unhealed = heal(cfg.Dir, cfg.Peers, s.logger.Logger)
 	}
-	o := persist.Options{Logger: s.logger, SegmentBytes: persystem.EdgesOf(system).SegmentBytes}
+	o := persist.Options{
+		Logger:       logging.NewHCLogger(s.logger.Logger),
+		SegmentBytes: persystem.EdgesOf(system).SegmentBytes,
+	}
 	if s.store, err = persist.Open(cfg.Dir, o); err != nil {
 		return errors.Join(unhealed, err)
 	}
@@ -87,7 +91,8 @@ func (s *sharedStore) open(system *actor.ActorSystem, cfg Config) (err error) {
 		tombstones: sharedTombstones.Of(system),
 	}
 	s.stopRepair = stop
-	s.repair.Store(resumeRepair(ctx, bare, cfg.Peers, persystem.IdleGate(system), s.logger))
+	s.repair.Store(resumeRepair(ctx, bare, cfg.Peers, persystem.IdleGate(system),
+		s.logger.Logger))
 	if cfg.Heal {
 		s.kept = watchKeptFiles(cfg.Dir)
 	}

@@ -4,18 +4,17 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/platform/async"
 	"example.com/raftactor/internal/platform/idle"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/value/state"
 )
 
@@ -50,7 +49,7 @@ type alarms struct {
 	machine  *Machine
 	group    *group.Group
 	watcher  *state.Watcher
-	logger   hclog.Logger
+	logger   *slog.Logger
 	trials   alarmTrials
 	idle     *idle.Gate
 

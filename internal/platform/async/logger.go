@@ -3,6 +3,7 @@ package async
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -12,7 +13,8 @@ import (
 const LevelTrace = slog.LevelDebug - 4
 
 // A Logger is a slog.Logger whose handler runs in a Queue, so it neither blocks nor panics.
-// Members, clients, stores and connections all log through one. It is safe for concurrent use.
+// Members, clients, stores and connections all log through one. The loggers that With
+// derives share its queue. It is safe for concurrent use.
 type Logger struct {
 	*slog.Logger
 	// to is the handler behind the queue.
@@ -42,28 +44,45 @@ func NewLogger(
 		},
 		OnDrop: onDrop, Go: goFunc,
 	}}
-	l.Logger = slog.New(queueHandler{to, &l.queue, false})
+	l.Logger = slog.New(queueHandler{to: to, queue: &l.queue})
 	return l
 }
 
-// A queueHandler passes records to a queue. Its WithAttrs and WithGroup would bypass the queue, so
-// no logger may be derived from it.
+// A queueHandler passes records to a queue. It adds its attributes to each record, because even the
+// WithAttrs of the application's handler may block.
 type queueHandler struct {
-	slog.Handler
+	to     slog.Handler
 	queue  *Queue[slog.Record]
+	attrs  []slog.Attr
 	forced bool // even if the queue is full
 }
 
 // Enabled consults the application's handler only for the levels below Info, whose records are
 // frequent.
 func (h queueHandler) Enabled(ctx context.Context, level slog.Level) bool {
-	return level >= slog.LevelInfo || h.Handler.Enabled(ctx, level)
+	return level >= slog.LevelInfo || h.to.Enabled(ctx, level)
 }
 
 func (h queueHandler) Handle(_ context.Context, r slog.Record) error {
+	if len(h.attrs) > 0 {
+		own := r
+		r = slog.NewRecord(own.Time, own.Level, own.Message, own.PC)
+		r.AddAttrs(h.attrs...)
+		for a := range own.Attrs {
+			r.AddAttrs(a)
+		}
+	}
 	h.queue.add(r, h.forced)
 	return nil
 }
+
+func (h queueHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	h.attrs = slices.Concat(h.attrs, attrs)
+	return h
+}
+
+// WithGroup ignores the group. The library's records have flat keys.
+func (h queueHandler) WithGroup(string) slog.Handler { return h }
 
 // ErrorForced logs an error even if the queue is full.
 func (l *Logger) ErrorForced(message string, err error) {

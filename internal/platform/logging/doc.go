@@ -1,3 +1,3 @@
-// Package logging connects hclog, which raftactor uses, and slog, which Proto.Actor uses.
-// A [Queue] keeps a blocked logger from holding up the store or the connections.
+// Package logging connects hclog, which the public configurations take, and slog, which the library
+// and Proto.Actor use inside. A logger of [NewQueue] never holds up its caller.
 package logging

@@ -2,36 +2,11 @@ package logging
 
 import (
 	"context"
-	"io"
 	"log/slog"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 )
-
-// newHCLogger returns a logger that writes only to a sink.
-func newHCLogger(sink hclog.SinkAdapter) hclog.Logger {
-	logger := hclog.NewInterceptLogger(&hclog.LoggerOptions{Level: hclog.Off, Output: io.Discard})
-	logger.RegisterSink(sink)
-	return logger
-}
-
-// slogSink logs the records of an hclog.Logger to a slog.Logger. The name of the logger becomes an
-// attribute of the type Name.
-type slogSink[Name ~string] struct{ logger *slog.Logger }
-
-// A loggerName is the value of a slog attribute that carries an hclog logger's name. [hclogHandler]
-// recognizes the type, and restores the name.
-type loggerName string
-
-// Accept implements [hclog.SinkAdapter].
-func (s slogSink[Name]) Accept(name string, level hclog.Level, message string, args ...any) {
-	to := slog.Level(4 * (level - hclog.Info)) // slog's levels are 4 apart, and Info is 0
-	if name != "" {
-		args = append([]any{"logger", Name(name)}, args...)
-	}
-	s.logger.Log(context.Background(), to, message, args...)
-}
 
 // NewHandler returns a slog.Handler that logs to an hclog.Logger.
 func NewHandler(logger hclog.Logger) slog.Handler { return &hclogHandler{logger: logger} }

@@ -17,3 +17,13 @@ func NamedHandler(
 	}
 	return system.Logger().With("logger", name).With(attributes...).Handler()
 }
+
+// Name returns the attribute that names a logger of [NewQueue]. An hclog.Logger behind the queue
+// gets it as its name.
+func Name(name string) slog.Attr { return slog.Any("logger", loggerName(name)) }
+
+// A loggerName is a string for all handlers except [hclogHandler], which recognizes the type.
+type loggerName string
+
+// LogValue implements [slog.LogValuer].
+func (n loggerName) LogValue() slog.Value { return slog.StringValue(string(n)) }

@@ -16,7 +16,7 @@ import (
 func TestABlockedLoggerGetsTheNumberOfDroppedRecords(t *testing.T) {
 	in, out := io.Pipe()
 	q := NewQueue(hclog.New(&hclog.LoggerOptions{Output: out, DisableTime: true}), nil)
-	q.Named("part").With("key", 1).Info("first")
+	q.With(Name("part")).With("key", 1).Info("first")
 	_, _ = in.Read(make([]byte, 1))    // the logger is now blocked in this record
 	for range async.QueueMax - 1 + 3 { // the first one still has its place
 		q.Debug("below the level")
@@ -38,7 +38,7 @@ func TestTheSinksOfALoggerGetAllLevels(t *testing.T) {
 		&hclog.LoggerOptions{Output: &out, Level: hclog.Debug, DisableTime: true}))
 	synctest.Test(t, func(*testing.T) { // Flush must not give up on a busy machine
 		q := NewQueue(to, nil)
-		q.Named("part").Debug("detail", "logger", "own")
+		NewHCLogger(q.Logger).Named("part").Debug("detail", "logger", "own")
 		q.Flush()
 	})
 	if got, want := out.String(), "[DEBUG] part: detail: logger=own\n"; got != want {
@@ -48,7 +48,7 @@ func TestTheSinksOfALoggerGetAllLevels(t *testing.T) {
 
 func TestOnlyANamedLoggerPassesItsNameToTheActorSystem(t *testing.T) {
 	var out strings.Builder
-	logger := newHCLogger(slogSink[string]{slog.New(slog.NewTextHandler(&out, nil))})
+	logger := NewHCLogger(slog.New(slog.NewTextHandler(&out, nil)))
 	logger.Info("first")
 	logger.Named("part").Info("second")
 	for _, want := range []string{"msg=first\n", "msg=second logger=part\n"} {

@@ -4,6 +4,7 @@ import (
 	"context"
 	crand "crypto/rand"
 	"fmt"
+	"log/slog"
 	"maps"
 	"math"
 	"math/rand/v2"
@@ -14,7 +15,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/platform/persystem"
@@ -46,7 +46,7 @@ type Config struct {
 	// Neither blocks.
 	Send    func(to *actor.PID, message any)
 	Publish func(event any)
-	Logger  hclog.Logger
+	Logger  *slog.Logger
 	Metrics *Metrics
 }
 
