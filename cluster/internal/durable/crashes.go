@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 // A stack overflow or running out of memory kills the process. No failure is recorded, so the next

@@ -11,8 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"go.opentelemetry.io/otel/trace"
 
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/cluster/internal/durable/wire"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 // ErrInDoubt means that a request may have taken effect. ErrDiscarded means that the leader has

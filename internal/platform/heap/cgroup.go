@@ -13,28 +13,54 @@ import (
 // it for that.
 const unlimitedBytes = 1 << 62
 
+// A hierarchy is a tree of control groups that can limit memory.
+type hierarchy struct {
+	// controller names the hierarchy in /proc/self/cgroup. It is empty for version 2.
+	controller string
+	files      []string
+}
+
+// hierarchies lists the versions of control groups by the type of their file system. Above
+// memory.high, the kernel throttles a process until it is as good as dead. The library automemlimit
+// does not read that file, so it cannot replace this reader.
+var hierarchies = map[string]hierarchy{
+	"cgroup":  {"memory", []string{"memory.limit_in_bytes"}},
+	"cgroup2": {"", []string{"memory.max", "memory.high"}},
+}
+
 // cgroupLimit returns the lowest memory limit of the process's control group and its parents, or
-// math.MaxInt64. It expects the groups at their usual place below root. In a container, the
-// process's own group may be mounted at the top, although /proc lists it under its path on the
-// host. Walking up to the top finds that limit, too.
+// math.MaxInt64.
 func cgroupLimit(root fs.FS) int64 {
-	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // only Linux has the file
+	mounts, _ := fs.ReadFile(root, "proc/self/mountinfo") // only Linux has these files
+	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
 	lowest := int64(math.MaxInt64)
-	for line := range strings.Lines(string(groups)) {
-		fields := strings.SplitN(strings.TrimSpace(line), ":", 3) // number, controllers, path
-		switch {
-		case len(fields) < 3:
-		case fields[1] == "": // version 2
-			// Above memory.high, the kernel throttles a process until it is as good as dead.
-			for _, file := range []string{"memory.max", "memory.high"} {
-				lowest = min(lowest, lowestAbove(root, "sys/fs/cgroup", fields[2], file))
-			}
-		case slices.Contains(strings.Split(fields[1], ","), "memory"):
-			lowest = min(lowest,
-				lowestAbove(root, "sys/fs/cgroup/memory", fields[2], "memory.limit_in_bytes"))
+	for line := range strings.Lines(string(mounts)) { // see proc_pid_mountinfo(5)
+		mount, source, _ := strings.Cut(line, " - ")
+		fsType, _, _ := strings.Cut(source, " ")
+		h, isKnown := hierarchies[fsType]
+		fields := strings.Fields(mount)
+		if !isKnown || len(fields) < 5 {
+			continue
+		}
+		// A container mounts only its own group, which /proc may list under its path on the host.
+		mountedGroup, dir := fields[3], strings.TrimPrefix(fields[4], "/")
+		group := strings.TrimPrefix(h.ownGroup(string(groups)), mountedGroup)
+		for _, file := range h.files {
+			lowest = min(lowest, lowestAbove(root, dir, group, file))
 		}
 	}
 	return lowest
+}
+
+// ownGroup finds the path of the process's group in the text of /proc/self/cgroup.
+func (h hierarchy) ownGroup(groups string) string {
+	for line := range strings.Lines(groups) {
+		fields := strings.SplitN(strings.TrimSpace(line), ":", 3) // number, controllers, path
+		if len(fields) == 3 && slices.Contains(strings.Split(fields[1], ","), h.controller) {
+			return fields[2]
+		}
+	}
+	return "/"
 }
 
 // lowestAbove returns the lowest limit in a file of a group and its parents, or math.MaxInt64.

@@ -39,8 +39,8 @@ func TestMemoryHighIsALimitOfTheSystem(t *testing.T) {
 		}
 		return
 	}
-	const prepare = `grep -q ^0:: /proc/self/cgroup && mount -t tmpfs none /sys/fs/cgroup &&
-		echo 1000000000 >/sys/fs/cgroup/memory.high && echo max >/sys/fs/cgroup/memory.max &&
+	const prepare = `dir=$(findmnt -fnt cgroup2 -o TARGET) && mount -t tmpfs none "$dir" &&
+		echo 1000000000 >"$dir/memory.high" && echo max >"$dir/memory.max" &&
 		echo prepared && exec "$@"`
 	child := exec.Command("unshare", "--mount", "--map-root-user", "sh", "-c", prepare, "sh",
 		os.Args[0], "-test.run=^"+t.Name()+"$")
