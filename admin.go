@@ -149,7 +149,7 @@ func GroupsAt(
 	if len(addresses) != 1 || checkAddresses(address) != nil {
 		return nil, fmt.Errorf("raftactor: listing the groups at %q: want one HOST:PORT", address)
 	}
-	h, err := o.openClientHost(system)
+	res, err := o.openClientResources(system)
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: listing the groups at %s: %w", address, err)
 	}
@@ -158,7 +158,7 @@ func GroupsAt(
 	if err == nil {
 		names = member.WithoutDeleted(system, o.Dir, list)
 	}
-	if err = errors.Join(err, h.Close(ctx)); err != nil {
+	if err = errors.Join(err, res.Close(ctx)); err != nil {
 		return nil, fmt.Errorf("raftactor: %w", err)
 	}
 	return names, nil
@@ -183,13 +183,13 @@ func StoredGroups(system *actor.ActorSystem, o Options) ([]string, error) {
 	var names []string
 	founders, _ := o.members() // Open reports invalid options
 	peers := o.peers(system, "", founders)
-	peers.Connect = func() (*resources.Host, error) { return o.openClientHost(system) }
-	h, err := resources.Open(system, resources.Config{
+	peers.Connect = func() (*resources.Set, error) { return o.openClientResources(system) }
+	res, err := resources.Open(system, resources.Config{
 		Dir: o.Dir, Store: o.Store, Heal: o.Heal, Peers: peers, Logger: o.Logger,
 	})
 	if err == nil {
-		names, err = h.Groups()
-		err = errors.Join(err, h.Close(context.Background()))
+		names, err = res.Groups()
+		err = errors.Join(err, res.Close(context.Background()))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("raftactor: listing the stored groups: %w", err)

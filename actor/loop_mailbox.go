@@ -4,7 +4,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/internal/apply"
 	"example.com/raftactor/actor/internal/belonging"
 	"example.com/raftactor/actor/internal/core"
@@ -14,6 +13,7 @@ import (
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/internal/contract/childactor"
 	"example.com/raftactor/internal/observe/stats"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"
@@ -30,7 +30,8 @@ func (r *raftActor) mailboxProducer() actor.MailboxProducer {
 				f.Drop() // the forwarding follower keeps the request for the next leader
 				return
 			}
-			delivery.SendDeadLetter(system, actor.NewPID(delivery.Address(system), self.Id), message)
+			delivery.SendDeadLetter(system, actor.NewPID(delivery.Address(system), self.Id),
+				message)
 		},
 		Reply:         delivery.Send,
 		EchoesHeaders: true,

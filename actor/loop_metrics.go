@@ -5,10 +5,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/internal/core"
 	"example.com/raftactor/internal/contract/actorname"
 	"example.com/raftactor/internal/observe/stats"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/raftpb"
 )

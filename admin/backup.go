@@ -8,10 +8,10 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/group/verdict"
 	"example.com/raftactor/internal/platform/printable"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 // failedChecksMax is the number of seconds for which a waiting backup tolerates the lack of a

@@ -13,12 +13,12 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/group"
 	local "example.com/raftactor/internal/member"
 	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/internal/platform/parallel"
 	"example.com/raftactor/internal/platform/printable"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/wire/rafterr"
 )
 

@@ -1,6 +1,7 @@
 package raftremote
 
 import (
+	"log/slog"
 	"net"
 	"strings"
 	"syscall"
@@ -9,7 +10,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor/remote/internal/link"
 )
@@ -53,7 +53,7 @@ func (l exhaustedListener) Accept() (net.Conn, error) {
 func TestALackOfDescriptorsIsLoggedRarely(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		logger := hclog.New(&hclog.LoggerOptions{Output: &log})
+		logger := slog.New(slog.NewTextHandler(&log, nil))
 		s := &running{
 			listener: exhaustedListener{closesAt: time.Now().Add(55 * time.Second)},
 			transport: link.New(link.Config{

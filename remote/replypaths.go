@@ -63,7 +63,8 @@ func (r *replyPaths) await(receiver *actor.PID, timeout time.Duration) bool {
 	if !hasAddress(receiver) {
 		return false
 	}
-	if process, exists := delivery.Find(r.system, receiver); !exists || !delivery.IsRemoting(process) {
+	process, exists := delivery.Find(r.system, receiver)
+	if !exists || !delivery.IsRemoting(process) {
 		return exists
 	}
 	for deadline := time.Now().Add(timeout); ; {

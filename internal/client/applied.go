@@ -9,11 +9,11 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/client/routing"
 	"example.com/raftactor/internal/contract/actorname"
 	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/wire/reject"
 	"example.com/raftactor/node"
@@ -354,7 +354,9 @@ func subscribeTo(
 		FromIndex: uint64(from.next), WithResults: from.withResults,
 		Credit: creditWindow, CreditBytes: creditWindowBytes,
 	}
-	delivery.SendByRoot(system, member, &actor.MessageEnvelope{Message: request, Sender: subscriber})
+	delivery.SendByRoot(system, member, &actor.MessageEnvelope{
+		Message: request, Sender: subscriber,
+	})
 	return subscriber, messages, func() {
 		remove()
 		process.SendSystemMessage(member, &actor.Unwatch{Watcher: subscriber})

@@ -7,8 +7,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/client/routing"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/wire/rafterr"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"

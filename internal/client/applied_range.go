@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

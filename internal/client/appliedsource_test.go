@@ -9,10 +9,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/contract/actorname"
 	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/harness/actortest"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/wire/reject"
 	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/node"

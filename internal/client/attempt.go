@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/client/routing"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/wire/request"
 )
 

@@ -135,7 +135,8 @@ func (s *snapshotDownload) open(ctx context.Context) (*raftpb.SnapshotPart, erro
 			err = fmt.Errorf("unexpected reply %T", reply)
 		}
 		if s.streamID != 0 {
-			delivery.Post(c.system, s.member, s.newRequest(stream.Request{Offset: stream.BackupEnd}))
+			delivery.Post(c.system, s.member,
+				s.newRequest(stream.Request{Offset: stream.BackupEnd}))
 		}
 		if !errors.Is(err, raftpb.ErrOverloaded) ||
 			retry.Sleep(ctx, pauseTicksMax*clientTick) != nil {

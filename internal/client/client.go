@@ -12,12 +12,12 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/client/routing"
 	"example.com/raftactor/internal/contract/actorname"
 	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/heap"
 	"example.com/raftactor/internal/platform/logging"
 	"example.com/raftactor/internal/platform/persystem"

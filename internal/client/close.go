@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/platform/delivery"
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/raftpb"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/contract/actorname"
 	"example.com/raftactor/internal/contract/registry"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/wire/rafterr"
 	"example.com/raftactor/raftpb"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/harness/actortest"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/raftpb"
 )
 

@@ -7,10 +7,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/eventstream"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/internal/client/routing"
 	"example.com/raftactor/internal/contract/actorname"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/wire/reject"
 	"example.com/raftactor/internal/wire/request"

@@ -8,9 +8,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/contract/actorname"
 	"example.com/raftactor/internal/harness/actortest"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

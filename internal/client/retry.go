@@ -3,8 +3,8 @@ package client
 import (
 	"time"
 
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/client/routing"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/wire/rafterr"
 	"example.com/raftactor/internal/wire/reject"
 	"example.com/raftactor/internal/wire/request"

@@ -62,7 +62,9 @@ func requestInline(
 	sender, replies, remove := delivery.NewInbox(system, "status", 1)
 	defer remove()
 	for lateCount := uint8(0); ; lateCount = min(lateCount+1, backoffsMax) {
-		delivery.SendByRoot(system, member, &actor.MessageEnvelope{Message: request, Sender: sender})
+		delivery.SendByRoot(system, member, &actor.MessageEnvelope{
+			Message: request, Sender: sender,
+		})
 		select {
 		case reply := <-replies:
 			switch m := reply.(type) {

@@ -8,11 +8,11 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/contract/actorname"
 	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/reenter"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

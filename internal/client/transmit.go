@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/client/routing"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/wire/reject"
 	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/raftpb"
@@ -41,8 +41,8 @@ func (c *Client) transmit(to *routing.Route, attempt *request.Request) {
 	}
 }
 
-// sendByRemoting sends an attempt through Proto.Actor's remoting. It uses delivery.SendRequest, which
-// keeps the requests in flight from exceeding the size limit of a remoting frame.
+// sendByRemoting sends an attempt through Proto.Actor's remoting. It uses delivery.SendRequest,
+// which keeps the requests in flight from exceeding the size limit of a remoting frame.
 func (c *Client) sendByRemoting(
 	to *routing.Route, attempt *request.Request, envelope *actor.MessageEnvelope,
 ) {

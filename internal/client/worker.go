@@ -8,8 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/client/routing"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/platform/ticker"
 	"example.com/raftactor/internal/platform/workers"

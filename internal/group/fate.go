@@ -12,8 +12,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/raftpb"
 )

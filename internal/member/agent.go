@@ -108,11 +108,11 @@ func (a *agent) startObstacle() string {
 	hasCheckedTLS, checkedDirs := false, map[string]bool{}
 	for _, m := range a.process.running() {
 		var err error
-		if t := m.host.TransportHooks.Network; t != nil && !hasCheckedTLS {
+		if t := m.resources.TransportHooks.Network; t != nil && !hasCheckedTLS {
 			err, hasCheckedTLS = t.CheckRestart(), true
 		}
-		if dir := m.host.Dir(); err == nil && !checkedDirs[dir] {
-			err, checkedDirs[dir] = m.host.CheckWritable(), true
+		if dir := m.resources.Dir(); err == nil && !checkedDirs[dir] {
+			err, checkedDirs[dir] = m.resources.CheckWritable(), true
 		}
 		if err != nil {
 			return strings.ToValidUTF8(err.Error(), "\uFFFD")
@@ -129,7 +129,7 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 		reply(rejected(raftpb.Code_NOT_LEADER, "no such member of group %q is running", r.Group))
 		return
 	}
-	if err := m.host.CheckErase(); err != nil {
+	if err := m.resources.CheckErase(); err != nil {
 		reply(rejected(raftpb.Code_FAILED_PRECONDITION, "%v", err))
 		return
 	}
@@ -138,7 +138,7 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 		return
 	}
 	if r.DryRun {
-		if err := m.host.TryBury(r.Group); err != nil {
+		if err := m.resources.TryBury(r.Group); err != nil {
 			reply(rejected(raftpb.Code_FAILED_PRECONDITION, "%v", err))
 		} else {
 			reply(&raftpb.MemberDeleted{})

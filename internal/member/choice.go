@@ -9,10 +9,10 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/node"
 )
 

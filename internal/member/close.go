@@ -9,10 +9,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/client"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w", raft.ErrStopped)
@@ -21,7 +21,7 @@ var errActorStopped = fmt.Errorf("raftactor: the member's actor was stopped: %w"
 // actor, it also closes the member.
 func (m *Member) onStopped() {
 	if m.Running().Err() == nil && !m.IsGone() {
-		m.End(errors.Join(errActorStopped, m.host.Close(context.Background())))
+		m.End(errors.Join(errActorStopped, m.resources.Close(context.Background())))
 	}
 	close(m.stopped)
 }
@@ -61,11 +61,11 @@ func (m *Member) Close(ctx context.Context) error {
 	select {
 	case <-m.stopped:
 		m.awaitFollowers(answering)
-		return m.host.Close(ctx)
+		return m.resources.Close(ctx)
 	case <-ctx.Done():
 		go func() {
 			<-m.stopped
-			_ = m.host.Close(context.Background())
+			_ = m.resources.Close(context.Background())
 		}()
 		return ctx.Err()
 	}

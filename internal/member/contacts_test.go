@@ -28,7 +28,10 @@ func TestAGroupWithoutItsFoundersAndContactsIsReported(t *testing.T) {
 		"no template":       {Config{Join: "a,b"}, grown, false},
 		"not yet a member":  {Config{Founders: founders, Join: "a,b"}, statusWith(nil, 2), false},
 	} {
-		member := &Member{host: &resources.Host{Repair: new(resources.Repair)}, shared: new(process)}
+		member := &Member{
+			resources: &resources.Set{Repair: new(resources.Repair)},
+			shared:    new(process),
+		}
 		problems := (&life{cfg: c.cfg, member: member}).Problems(c.own)
 		got := raftstatus.Has(&raft.Status{Problems: problems}, raft.Problem_LONE_FOUNDER)
 		if got != c.want {

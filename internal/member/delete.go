@@ -17,7 +17,8 @@ func (m *Member) Delete(ctx context.Context) error {
 	err, isPartial := cmp.Or(m.Err(), raft.ErrClosed), false
 	advise := func(err error) error { return err }
 	if m.phase() != phaseGone {
-		if release, ok := m.host.Hold(); ok { // keep the connections open after the member ends
+		// Keep the connections open after the member ends.
+		if release, ok := m.resources.Hold(); ok {
 			d := m.StartDeletion(ctx, false, m.isBeingDeleted, release)
 			err, isPartial, advise = d.Wait(ctx), d.IsPartial(), d.Advise
 		}
@@ -48,10 +49,10 @@ func (m *Member) Delete(ctx context.Context) error {
 			return m.DeletionError(err)
 		}
 	}
-	if !isClosed(m.stopped) { // the state machine hangs; runErasure will close the host
+	if !isClosed(m.stopped) { // the state machine hangs; runErasure will close the resources
 		return nil
 	}
-	return m.host.CloseAfterDeletion(ctx)
+	return m.resources.CloseAfterDeletion(ctx)
 }
 
 // mayBePartlyDeleted reports whether the group of a deleted member may have had no leader during
@@ -66,9 +67,9 @@ func (m *Member) mayBePartlyDeleted() bool {
 }
 
 // endAsDeleted ends the member with [group.ErrDeleted], deletes its data, and closes it. It calls
-// report while the host is still open.
+// report while the resources are still open.
 func (m *Member) endAsDeleted(report func(error)) {
-	release, ok := m.host.Hold()
+	release, ok := m.resources.Hold()
 	if !ok {
 		report(raft.ErrClosed)
 		return

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 // probePauseMin and probePauseMax bound the backoff between the checks of a [deletionProbe].
@@ -94,7 +94,7 @@ func (p *deletionProbe) check() {
 	if own == nil {
 		return
 	}
-	if m.findsTombstone(m.Present(), own) && m.host.CheckErase() == nil {
+	if m.findsTombstone(m.Present(), own) && m.resources.CheckErase() == nil {
 		m.doubtsDeletion.Store(true)
 		e := m.erase(groupDeleted)
 		if <-e.ended; e.err == nil {
@@ -113,7 +113,7 @@ func (m *Member) findsTombstone(ctx context.Context, own *raft.Status) bool {
 	// Until the member knows its group id, its log may come from an earlier group from which this one
 	// was recovered, and that earlier group may have been deleted.
 	groupID := cmp.Or(own.GroupId, m.choice.sourceID())
-	if former, isEmptied := m.host.Repair.Former(m.Name()); isEmptied && groupID == 0 {
+	if former, isEmptied := m.resources.Repair.Former(m.Name()); isEmptied && groupID == 0 {
 		return m.findsFormerTombstone(ctx, former)
 	}
 	if left, ok := m.tombstones.Left(); ok && own.LastIndex == 0 {

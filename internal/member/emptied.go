@@ -42,13 +42,13 @@ func AwaitsSilentGroup(system *actor.ActorSystem, own *raft.Status) bool {
 // to reopen groups, or the operator has to delete the former files. Otherwise it returns nil.
 func (m *Member) repairProblem() *raft.Problem {
 	var detail string
-	if names := m.host.Repair.Unopened(); len(names) > 0 {
+	if names := m.resources.Repair.Unopened(); len(names) > 0 {
 		detail = describeUnopened(names)
-	} else if dirs := m.host.KeptFiles(); len(dirs) > 0 {
+	} else if dirs := m.resources.KeptFiles(); len(dirs) > 0 {
 		detail = fmt.Sprintf("the store was corrupted, and its former files are kept in %s: check "+
 			"the disk, and when all groups of this process are ready, delete them",
 			strings.Join(dirs, ", "))
-		if m.host.Repair.LacksNames() {
+		if m.resources.Repair.LacksNames() {
 			detail += fmt.Sprintf(" and the file %q in Dir; until then no new group starts, "+
 				"because the corruption may hide names", persist.RepairedFile)
 		}

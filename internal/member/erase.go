@@ -48,7 +48,7 @@ func (m *Member) erase(cause erasureCause) *erasure {
 	e := &erasure{cause: cause, ended: make(chan struct{})}
 	var release func()
 	if m.phase() != phaseGone {
-		release, _ = m.host.Hold()
+		release, _ = m.resources.Hold()
 	}
 	m.erasure = e
 	if release == nil {
@@ -68,11 +68,11 @@ func (m *Member) erase(cause erasureCause) *erasure {
 func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	m.process.Stop(m.pid)
 	<-m.halted
-	canErase := m.host.CheckErase() == nil
+	canErase := m.resources.CheckErase() == nil
 	var err error
 	if last := m.last; canErase && e.cause != dataDiscarded {
-		former, _ := m.host.Repair.Former(m.Name())
-		err = m.host.Bury(m.Name(), tombstone.Tombstone{
+		former, _ := m.resources.Repair.Former(m.Name())
+		err = m.resources.Bury(m.Name(), tombstone.Tombstone{
 			Group:       cmp.Or(last.Group, former.Configuration.Group),
 			Incarnation: node.Incarnation(last.Status.Incarnation),
 			HasLeft:     e.cause == memberLeft,
@@ -85,7 +85,7 @@ func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 		<-m.stopped
 	}
 	if err == nil && canErase {
-		err = m.host.Erase(m.Name(), m.id)
+		err = m.resources.Erase(m.Name(), m.id)
 	}
 	if err != nil && !isClosed(e.ended) { // report it before a new member can take the name
 		m.endErasure(e, err)
@@ -97,7 +97,7 @@ func (m *Member) runErasure(e *erasure, releaseHost, releaseName func()) {
 	}
 	releaseHost()
 	if e.err == nil {
-		_ = m.host.Close(context.Background()) // the store has logged its errors
+		_ = m.resources.Close(context.Background()) // the store has logged its errors
 	}
 }
 
@@ -108,7 +108,7 @@ const inquiryTime = 250 * time.Millisecond
 // awaitInquiries waits for inquiryTime if the last member of a process is deleted. The port closes
 // with that member, and clients could then no longer learn of the deletion.
 func (m *Member) awaitInquiries(e *erasure) {
-	hasPort := m.host.TransportHooks.Addressed != nil
+	hasPort := m.resources.TransportHooks.Addressed != nil
 	if e.cause == groupDeleted && hasPort && len(m.shared.running()) == 0 {
 		time.Sleep(inquiryTime)
 	}
@@ -118,7 +118,7 @@ func (m *Member) awaitInquiries(e *erasure) {
 // retried.
 func (m *Member) endErasure(e *erasure, err error) {
 	if err == nil && e.cause == groupDeleted {
-		if t := m.host.TransportHooks.Network; t != nil {
+		if t := m.resources.TransportHooks.Network; t != nil {
 			t.ForgetFailure(m.Name())
 		}
 		m.Logger().Info("the group was deleted: this member has stopped, and deletes its data")
@@ -144,7 +144,7 @@ func (m *Member) closeAfterLeaving(ctx context.Context) error {
 	e, isGone := m.erasure, m.phase() == phaseGone
 	m.shared.mu.Unlock()
 	switch {
-	case !m.host.IsDurable(), isGone && e == nil:
+	case !m.resources.IsDurable(), isGone && e == nil:
 		return m.Close(ctx)
 	case !isGone: // if it is gone, this is a repeated call with the same result
 		e = m.erase(memberLeft)
@@ -154,7 +154,7 @@ func (m *Member) closeAfterLeaving(ctx context.Context) error {
 
 // Discard closes this member and deletes its data, without notifying the group.
 func (m *Member) Discard(ctx context.Context) error {
-	if err := m.host.CheckErase(); err != nil {
+	if err := m.resources.CheckErase(); err != nil {
 		return m.erasureError(err)
 	}
 	return m.closeAfter(ctx, m.erase(dataDiscarded), "Discard")

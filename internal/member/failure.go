@@ -26,7 +26,7 @@ func (m *Member) onHalted(e keeper.Halted) {
 func (m *Member) recordFailure(cause error) {
 	m.SetFailure(&group.Failure{
 		FailedError: rafterr.FailedError{Cause: cause}, Last: m.failedStatus(cause),
-		IsDurable: !m.host.IsInMemory(),
+		IsDurable: !m.resources.IsInMemory(),
 	})
 	m.isFailed = true
 	if m.last.Failure == nil { // the actor has stopped normally, and its metrics have ended
@@ -43,7 +43,7 @@ func (m *Member) failedStatus(cause error) *raft.Status {
 	if id := m.last.Group; id != 0 {
 		s.GroupId = cmp.Or(s.GroupId, raftstatus.PublicGroupID(id))
 	}
-	if transport := m.host.TransportHooks.Addressed; transport != nil {
+	if transport := m.resources.TransportHooks.Addressed; transport != nil {
 		s.Address = transport.Address()
 	}
 	return s

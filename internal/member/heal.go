@@ -9,9 +9,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/resources"
 	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/persist"
@@ -25,15 +25,15 @@ const (
 	majorityChecksMax = 32
 )
 
-// Peers implements [resources.Peers] for a member that is about to start, or for a list of the stored
-// groups.
+// Peers implements [resources.Peers] for a member that is about to start, or for a list of the
+// stored groups.
 type Peers struct {
 	System *actor.ActorSystem
 	// Config provides the addresses to ask. Its Name is the group that is being opened, or empty.
 	Config Config
-	// Connect opens temporary connections for one call. It is nil if the store's host already
+	// Connect opens temporary connections for one call. It is nil if the member already
 	// provides connections.
-	Connect func() (*resources.Host, error)
+	Connect func() (*resources.Set, error)
 }
 
 // CheckHealing implements [resources.Peers]. It returns nil if each group that would lose data in a

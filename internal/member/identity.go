@@ -26,9 +26,9 @@ func (m *Member) identify(cfg Config, stored resources.Stored) (founders []raft.
 	}
 	hasNetwork := cfg.Address != "" // without one, Spawn reports a mismatch of the founders
 	switch {
-	case m.host.Repair.MayHaveEmptied(m.Name()): // other members may have its data
+	case m.resources.Repair.MayHaveEmptied(m.Name()): // other members may have its data
 		if !stored.HasData() {
-			m.formerFiles = m.host.Repair.FormerFilesOf(m.Name())
+			m.formerFiles = m.resources.Repair.FormerFilesOf(m.Name())
 			m.mayBeNew = m.formerFiles == ""
 		}
 		return nil, nil
@@ -41,7 +41,7 @@ func (m *Member) identify(cfg Config, stored resources.Stored) (founders []raft.
 	case stored.HasData():
 		return cfg.Founders, nil
 	}
-	if other := m.host.OtherMember(m.Name(), m.id); other != 0 && cfg.NeedsData {
+	if other := m.resources.OtherMember(m.Name(), m.id); other != 0 && cfg.NeedsData {
 		return nil, fmt.Errorf("%w, or set Join or Founders", wrongDirError(cfg.Dir, other, m.id))
 	} else if other != 0 {
 		return nil, wrongDirError(cfg.Dir, other, m.id)
@@ -65,7 +65,7 @@ func (m *Member) identify(cfg Config, stored resources.Stored) (founders []raft.
 // data of a former member, for example on a host that once ran alone. The operator may expect to
 // find that data in the group.
 func (m *Member) warnOfAbandoned(dir string) {
-	if other := m.host.OtherMember(m.Name(), m.id); other != node.None {
+	if other := m.resources.OtherMember(m.Name(), m.id); other != node.None {
 		m.Logger().Warn("the directory also has the data of a former member, which the group "+
 			"does not get: to remove it, stop this process while the others are a quorum, and "+
 			"run raftctl wal set-aside", "dir", dir, "former-member", uint64(other))

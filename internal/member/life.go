@@ -11,10 +11,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/resources"
 	"example.com/raftactor/internal/resources/tombstone"
 	"example.com/raftactor/node"
@@ -70,7 +70,7 @@ func newLife(m *Member, cfg Config) *life {
 		woken: make(chan struct{}, 1), probe: deletionProbe{member: m},
 	}
 	m.choice.onAccepted = func(address string) { l.OnEvent(keeper.LeaderFound{Address: address}) }
-	l.deletion.load(m.host.DeletionFile(m.Name()))
+	l.deletion.load(m.resources.DeletionFile(m.Name()))
 	l.isRunning.Store(true) // until start
 	return l
 }
@@ -189,7 +189,7 @@ func (l *life) Problems(own *raft.Status) (problems []*raft.Problem) {
 	if problem := l.member.repairProblem(); problem != nil {
 		problems = append(problems, problem)
 	}
-	if l.hadDisk.Load() && l.member.host.LacksDir {
+	if l.hadDisk.Load() && l.member.resources.LacksDir {
 		problems = append(problems,
 			&raft.Problem{Kind: raft.Problem_DISK_MISSING, Detail: diskMissingDetail})
 	}
@@ -352,7 +352,7 @@ func (l *life) takeStep(ctx context.Context) (step, error) {
 	m.place(placementOf(s))
 	l.deletion.save(own)
 	if s.isFollowing() && !s.awaitsVote() && !raftstatus.Has(own, raft.Problem_CATCHING_UP) {
-		m.host.Repair.Resolve(m.Name())
+		m.resources.Repair.Resolve(m.Name())
 	}
 	s.hasNews, s.mayInvite = hasNews, len(l.uninvited) > 0
 	if s.next() == askLeader {

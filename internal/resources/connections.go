@@ -21,8 +21,8 @@ func (c Config) connections() (raftremote.Config, error) {
 }
 
 // SharePort starts the connections of an actor system, and returns the configuration of a remoting
-// that listens for them at cfg.Address. The hosts that are opened later use these connections,
-// which stop when all hosts are closed and release is called.
+// that listens for them at cfg.Address. The sets that are opened later use these connections,
+// which stop when all sets are closed and release is called.
 func SharePort(system *actor.ActorSystem, cfg Config) (
 	_ *remote.Config, release func(context.Context), _ error,
 ) {

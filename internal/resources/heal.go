@@ -93,9 +93,9 @@ func watchKeptFiles(dir string) *keptFiles {
 
 // KeptFiles returns the directories into which automatic repairs have moved the store's former
 // files. It does not wait for the disk.
-func (h *Host) KeptFiles() []string {
-	if h.kept == nil {
+func (res *Set) KeptFiles() []string {
+	if res.kept == nil {
 		return nil
 	}
-	return *h.kept.dirs.Load()
+	return *res.kept.dirs.Load()
 }

@@ -36,10 +36,10 @@ type FirstState struct {
 // Import installs the first snapshot of a new group in a member without data, and returns what the
 // store then contains. After an error or a crash, the member has either the whole state or none of
 // it.
-func (h *Host) Import(group string, id node.ID, first FirstState) (Stored, error) {
+func (res *Set) Import(group string, id node.ID, first FirstState) (Stored, error) {
 	var storage node.Storage
 	err := whileInUse(time.Second, func() (err error) {
-		storage, err = h.Store.Open(group, id)
+		storage, err = res.Store.Open(group, id)
 		return err
 	})
 	if err != nil {
@@ -48,7 +48,7 @@ func (h *Host) Import(group string, id node.ID, first FirstState) (Stored, error
 	if err := cmp.Or(first.install(storage, id), storage.Close()); err != nil {
 		return Stored{}, err
 	}
-	return h.read(group, id, time.Second)
+	return res.read(group, id, time.Second)
 }
 
 func (f FirstState) install(storage node.Storage, id node.ID) error {

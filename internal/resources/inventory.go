@@ -34,7 +34,7 @@ type inventory struct {
 type openStore struct {
 	store  *persist.Store
 	repair *Repair
-	hosts  int // guarded by inventory.mu
+	users  int // guarded by inventory.mu
 }
 
 type closedStore struct {
@@ -92,24 +92,24 @@ func LeftGroups(system *actor.ActorSystem, after string, limit int) GroupIDs {
 	return found
 }
 
-// add records the durable store of a host. The host calls release when it closes.
-func (all *inventory) add(h *Host) (release func(context.Context) error) {
-	dir := h.dir()
+// add records the durable store of a set. The set calls release when it closes.
+func (all *inventory) add(res *Set) (release func(context.Context) error) {
+	dir := res.dir()
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	s := all.open[dir]
-	if s == nil || s.store != h.disk() {
-		s = &openStore{store: h.disk(), repair: h.Repair}
+	if s == nil || s.store != res.disk() {
+		s = &openStore{store: res.disk(), repair: res.Repair}
 		all.open[dir] = s
 		delete(all.closed, dir)
 	}
-	s.hosts++
+	s.users++
 	return func(context.Context) error {
 		all.mu.Lock()
 		defer all.mu.Unlock()
-		if s.hosts--; s.hosts == 0 && all.open[dir] == s {
+		if s.users--; s.users == 0 && all.open[dir] == s {
 			delete(all.open, dir)
-			all.remember(dir, &closedStore{s.groups(), h.lock})
+			all.remember(dir, &closedStore{s.groups(), res.lock})
 		}
 		return nil
 	}

@@ -73,19 +73,19 @@ func IsRepaired(dir string) bool {
 // emptied members once before it returns, and then periodically until ctx is done. h provides only
 // the store, and no connections.
 func resumeRepair(
-	ctx context.Context, h *Host, peers Peers, gate *idle.Gate, logger *slog.Logger,
+	ctx context.Context, res *Set, peers Peers, gate *idle.Gate, logger *slog.Logger,
 ) *Repair {
-	if !IsRepaired(h.dir()) {
+	if !IsRepaired(res.dir()) {
 		return &Repair{}
 	}
-	loss := rescue.OpenLoss(h.dir())
+	loss := rescue.OpenLoss(res.dir())
 	r := &Repair{
-		dir: h.dir(), logger: logger, emptied: map[string]*emptied{}, hiddenIn: loss.HiddenIn,
-		lacksNames: loss.HiddenIn != "" || len(rescue.Copies(h.dir())) == 0,
+		dir: res.dir(), logger: logger, emptied: map[string]*emptied{}, hiddenIn: loss.HiddenIn,
+		lacksNames: loss.HiddenIn != "" || len(rescue.Copies(res.dir())) == 0,
 	}
 	r.add(loss.Members)
 	known := slices.Clone(r.unopened)
-	for _, m := range h.own.Members() {
+	for _, m := range res.own.Members() {
 		known = append(known, m.Group)
 	}
 	if r.hiddenIn != "" {
@@ -95,18 +95,18 @@ func resumeRepair(
 		r.end()
 	}
 	for _, v := range loss.Members {
-		if h.OtherMember(v.Group, node.None) != node.None {
+		if res.OtherMember(v.Group, node.None) != node.None {
 			r.Resolve(v.Group)
 		}
 	}
-	r.ask(ctx, h, peers)
+	r.ask(ctx, res, peers)
 	go func() {
 		for n := 0; len(r.members()) > 0; n++ {
 			if retry.Sleep(ctx, retry.Backoff(inquiryPauseMin, inquiryPauseMax, n)) != nil {
 				return
 			}
 			gate.Hold()
-			r.ask(ctx, h, peers)
+			r.ask(ctx, res, peers)
 		}
 	}()
 	return r
@@ -132,7 +132,7 @@ func (r *Repair) members() (all []rescue.Survivor) {
 // ask asks the peers whether the group of each emptied member works or was deleted, and forgets the
 // deleted groups. It does not forget a member that already exists in the store again: that member
 // finds the tombstone itself, and deletes its data.
-func (r *Repair) ask(ctx context.Context, h *Host, peers Peers) {
+func (r *Repair) ask(ctx context.Context, res *Set, peers Peers) {
 	members := r.members()
 	if len(members) == 0 {
 		return
@@ -143,8 +143,8 @@ func (r *Repair) ask(ctx context.Context, h *Host, peers Peers) {
 			return
 		case !IsRepaired(r.dir): // the operator has deleted the marker file
 			r.Resolve(v.Group)
-		case fate.IsDeleted && len(h.own.MembersOf(v.Group)) == 0:
-			r.forget(h, v)
+		case fate.IsDeleted && len(res.own.MembersOf(v.Group)) == 0:
+			r.forget(res, v)
 		default:
 			r.record(v.Group, fate.Leader != nil)
 		}
@@ -163,10 +163,10 @@ func (r *Repair) record(group string, works bool) {
 
 // forget treats the member of a deleted group as the deletion would have: it removes the member's
 // ID file, and writes a tombstone.
-func (r *Repair) forget(h *Host, v rescue.Survivor) {
+func (r *Repair) forget(res *Set, v rescue.Survivor) {
 	err := groupfile.RemoveID(r.dir, v.Group)
 	if err == nil {
-		err = h.Bury(v.Group,
+		err = res.Bury(v.Group,
 			tombstone.Tombstone{Group: v.Configuration.Group, Incarnation: v.Incarnation})
 	}
 	if err != nil {

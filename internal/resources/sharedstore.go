@@ -86,7 +86,7 @@ func (s *sharedStore) open(system *actor.ActorSystem, cfg Config) (err error) {
 		return errors.Join(unhealed, err)
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	bare := &Host{
+	bare := &Set{
 		Store: s.store, own: s.store, lock: statLock(cfg.Dir),
 		tombstones: sharedTombstones.Of(system),
 	}

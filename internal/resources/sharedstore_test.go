@@ -22,19 +22,19 @@ func TestAllSpellingsOfADirShareItsStore(t *testing.T) {
 	} else if err := os.Symlink(root, "link"); err != nil {
 		t.Fatal(err)
 	}
-	var hosts []*Host
+	var hosts []*Set
 	for _, dir := range []string{first, "data", "./data/", filepath.Join(root, "data")} {
-		h, err := Open(system, Config{Dir: dir, Logger: hclog.NewNullLogger()})
+		res, err := Open(system, Config{Dir: dir, Logger: hclog.NewNullLogger()})
 		if err != nil {
 			t.Fatal(err)
 		}
-		hosts = append(hosts, h)
-		if h.Store != hosts[0].Store {
+		hosts = append(hosts, res)
+		if res.Store != hosts[0].Store {
 			t.Errorf("%s has another store", dir)
 		}
 	}
-	for i, h := range hosts {
-		if err := errors.Join(h.Close(t.Context()), h.Close(t.Context())); err != nil {
+	for i, res := range hosts {
+		if err := errors.Join(res.Close(t.Context()), res.Close(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 		store, err := persist.Open("data", persist.Options{Logger: hclog.NewNullLogger()})

@@ -47,19 +47,19 @@ func (s Stored) Group() node.GroupID {
 // Stored returns what the store contains for a member. It returns the zero value if the member
 // cannot be opened; the member's start then reports the error. It also does so if the store cannot
 // list its members, because opening a member would create it.
-func (h *Host) Stored(group string, id node.ID) Stored {
-	if h.disk() == nil || !slices.Contains(h.disk().MembersOf(group), id) {
+func (res *Set) Stored(group string, id node.ID) Stored {
+	if res.disk() == nil || !slices.Contains(res.disk().MembersOf(group), id) {
 		return Stored{}
 	}
-	stored, _ := h.read(group, id, time.Second)
+	stored, _ := res.read(group, id, time.Second)
 	return stored
 }
 
 // read opens a member briefly to describe it. It waits up to patience for an earlier actor to
 // finish its writes and close the member.
-func (h *Host) read(group string, id node.ID, patience time.Duration) (s Stored, err error) {
+func (res *Set) read(group string, id node.ID, patience time.Duration) (s Stored, err error) {
 	err = whileInUse(patience, func() error {
-		storage, err := h.Store.Open(group, id)
+		storage, err := res.Store.Open(group, id)
 		if err != nil {
 			return err
 		}
@@ -111,11 +111,12 @@ func describe(log node.Log) Stored {
 
 // NewSuccessor returns the ID of the group's member in the directory, if it is the only one and was
 // just restored or recovered. Otherwise it returns zero.
-func (h *Host) NewSuccessor(group string) node.ID {
-	if h.own == nil {
+func (res *Set) NewSuccessor(group string) node.ID {
+	if res.own == nil {
 		return node.None
 	}
-	if ids := h.own.MembersOf(group); len(ids) == 1 && h.Stored(group, ids[0]).IsNewSuccessor() {
+	ids := res.own.MembersOf(group)
+	if len(ids) == 1 && res.Stored(group, ids[0]).IsNewSuccessor() {
 		return ids[0]
 	}
 	return node.None
@@ -124,13 +125,13 @@ func (h *Host) NewSuccessor(group string) node.ID {
 // JoinedMember returns the ID of the member in the directory that has joined the group, or zero
 // unless there is exactly one. A member that has joined stores no founders, unlike a member that
 // has bootstrapped its group, or was restored or imported.
-func (h *Host) JoinedMember(group string) node.ID {
-	if h.own == nil {
+func (res *Set) JoinedMember(group string) node.ID {
+	if res.own == nil {
 		return node.None
 	}
 	var joined []node.ID
-	for _, id := range h.own.MembersOf(group) {
-		if s := h.Stored(group, id); s.LastIndex > 0 && len(s.Founders) == 0 {
+	for _, id := range res.own.MembersOf(group) {
+		if s := res.Stored(group, id); s.LastIndex > 0 && len(s.Founders) == 0 {
 			joined = append(joined, id)
 		}
 	}
@@ -143,12 +144,12 @@ func (h *Host) JoinedMember(group string) node.ID {
 // OtherMember returns a member of the group, other than id, whose data is in the directory, or
 // zero. It ignores a store that the program has supplied, because that store may serve several
 // members.
-func (h *Host) OtherMember(group string, id node.ID) node.ID {
-	if h.own == nil {
+func (res *Set) OtherMember(group string, id node.ID) node.ID {
+	if res.own == nil {
 		return node.None
 	}
-	for _, other := range h.own.MembersOf(group) {
-		if other != id && h.Stored(group, other).HasData() {
+	for _, other := range res.own.MembersOf(group) {
+		if other != id && res.Stored(group, other).HasData() {
 			return other
 		}
 	}

@@ -17,15 +17,15 @@ func statLock(dir string) fs.FileInfo {
 }
 
 // Dir returns the directory of a durable store, or "".
-func (h *Host) Dir() string { return h.dir() }
+func (res *Set) Dir() string { return res.dir() }
 
 // checkDir returns an error unless the path of a durable store still leads to its data. A tombstone
 // that is written to a different directory would count toward a deletion, although the data could
 // come back without it.
-func (h *Host) checkDir() error {
-	if os.SameFile(h.lock, statLock(h.dir())) {
+func (res *Set) checkDir() error {
+	if os.SameFile(res.lock, statLock(res.dir())) {
 		return nil
 	}
 	return fmt.Errorf("the store's directory %s was deleted, unmounted, moved or replaced: put it "+
-		"back, and restart", h.dir())
+		"back, and restart", res.dir())
 }

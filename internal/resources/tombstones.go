@@ -54,24 +54,24 @@ func Tombstones(system *actor.ActorSystem, name string) tombstone.List {
 	return found
 }
 
-// Tombstones returns the tombstones of a group name in the host's store.
-func (h *Host) Tombstones(name string) (tombstone.List, error) {
-	if dir := h.dir(); dir != "" {
+// Tombstones returns the tombstones of a group name in the set's store.
+func (res *Set) Tombstones(name string) (tombstone.List, error) {
+	if dir := res.dir(); dir != "" {
 		return tombstone.Read(dir, name)
 	}
-	h.tombstones.mu.Lock()
-	defer h.tombstones.mu.Unlock()
-	return h.tombstones.inMemory[name], nil
+	res.tombstones.mu.Lock()
+	defer res.tombstones.mu.Unlock()
+	return res.tombstones.inMemory[name], nil
 }
 
 // adding serializes changes of tombstones. Its key is the directory and the group name in lower
 // case. One store may contain several members of a group, even members in different actor systems.
 var adding locks.Keyed
 
-func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {
-	dir := h.dir()
+func (res *Set) addTombstone(name string, t tombstone.Tombstone) error {
+	dir := res.dir()
 	if dir == "" {
-		h.tombstones.addInMemory(name, t)
+		res.tombstones.addInMemory(name, t)
 		return nil
 	}
 	unlock := adding.Lock(dir + "/" + strings.ToLower(name))
@@ -80,12 +80,12 @@ func (h *Host) addTombstone(name string, t tombstone.Tombstone) error {
 	if err != nil {
 		return err
 	}
-	if err := h.checkDir(); err != nil {
+	if err := res.checkDir(); err != nil {
 		return err
 	}
 	list = list.With(t)
-	defer h.tombstones.addDir(dir)
-	return h.retryWrite(func() error { return tombstone.Write(dir, name, list) })
+	defer res.tombstones.addDir(dir)
+	return res.retryWrite(func() error { return tombstone.Write(dir, name, list) })
 }
 
 func (all *tombstones) addInMemory(name string, t tombstone.Tombstone) {

@@ -3,4 +3,4 @@
 package resources
 
 // CheckWritable returns nil, because the check of permissions is implemented only for Linux.
-func (*Host) CheckWritable() error { return nil }
+func (*Set) CheckWritable() error { return nil }

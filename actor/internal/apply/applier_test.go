@@ -7,11 +7,11 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/observe/stats"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/wire/session"
 	"example.com/raftactor/node"
 )

@@ -1,9 +1,9 @@
 package applyqueue
 
 import (
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/internal/logread"
 	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/node"
 )
 

@@ -52,7 +52,7 @@ type Queue struct {
 	end atomic.Pointer[apply.RunEnd]
 }
 
-// New returns the feed of a member whose storage has just been opened.
+// New returns the queue of a member whose storage has just been opened.
 func New(m *core.Member, hub *subscribe.Hub, syncs *peers.Syncs) *Queue {
 	return &Queue{
 		Member: m, hub: hub, syncs: syncs, work: apply.NewWork(),

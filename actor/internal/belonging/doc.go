@@ -12,14 +12,6 @@
 //   - The keeper (Member.Keeper) manages the member's life cycle, such as joining and leaving. A
 //     member that raft.Spawn has started has no keeper.
 //
-// # Where to start
-//
-//   - The group still waits for founders: founding.go.
-//   - The group has removed this member: removal.go.
-//   - The member's storage was lost or replaced: incarnation.go.
-//   - A peer belongs to a different group, or sends invalid messages: conflicts.go.
-//   - The member must stop serving subscriptions and reads: exclusion.go.
-//
 // # Known gaps
 //
 //   - If two peers conflict with this member, GROUP_CONFLICT can keep naming the peer that agrees

@@ -80,7 +80,9 @@ func (e *exclusionTracker) updateExclusion(status *node.Status) {
 		e.hub.SetOutvoted(e.IsOutvoted.Load())
 		e.NotifyKeeper(keeper.Excluded{Problem: e.exclusion})
 		if e.exclusion != nil {
-			e.applyQueue.Work().Add(apply.AbandonQueries{Last: status.Commit, Reason: e.exclusion.Detail})
+			e.applyQueue.Work().Add(apply.AbandonQueries{
+				Last: status.Commit, Reason: e.exclusion.Detail,
+			})
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/actor/internal/catchup"
 	"example.com/raftactor/actor/internal/core"
@@ -14,6 +13,7 @@ import (
 	"example.com/raftactor/internal/contract/actorname"
 	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/internal/platform/ticker"
 	"example.com/raftactor/node"

@@ -45,7 +45,8 @@ func New(m *core.Member, s Services) *Tracker {
 		Member: m, addresses: s.Addresses, ticks: s.Ticks, catchUp: s.CatchUp,
 	}
 	t.exclusion = exclusionTracker{
-		Member: m, hub: s.Hub, applyQueue: s.ApplyQueue, divergence: s.Divergence, removalDetector: &t.removal,
+		Member: m, hub: s.Hub, applyQueue: s.ApplyQueue, divergence: s.Divergence,
+		removalDetector: &t.removal,
 	}
 	return t
 }

@@ -5,10 +5,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/contract/actorname"
 	"example.com/raftactor/internal/contract/childactor"
 	"example.com/raftactor/internal/contract/config"
+	"example.com/raftactor/internal/platform/delivery"
 )
 
 // SpawnChild spawns a child actor that lives as long as the raft actor. If the child panics, the
@@ -29,7 +29,8 @@ func ChildProps(c config.Config, producer actor.Producer) *actor.Props {
 	if c.Scheduler != nil { // a test decides when each actor runs
 		return actor.PropsFromProducer(producer, actor.WithMailbox(c.Scheduler.NewSingleLane()))
 	}
-	return actor.PropsFromProducer(producer, actor.WithSpawnFunc(spawnChild), delivery.WithAddress())
+	return actor.PropsFromProducer(producer, actor.WithSpawnFunc(spawnChild),
+		delivery.WithAddress())
 }
 
 func spawnChild(

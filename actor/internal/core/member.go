@@ -7,12 +7,12 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/contract/config"
 	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/contract/keeper"
 	"example.com/raftactor/internal/observe/stats"
 	"example.com/raftactor/internal/platform/async"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/workers"
 	"example.com/raftactor/mailbox"
 	"example.com/raftactor/node"

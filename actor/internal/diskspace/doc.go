@@ -8,11 +8,5 @@
 //
 // In names such as [node.DiskRoom], "room" means the disk space that is available for commands.
 //
-// # Where to start
-//
-//   - Whether the leader accepts a command: leader.go.
-//   - Whether a leader with a full disk can expect a successor: successor.go.
-//   - What a follower with a full disk drops and reports: follower.go.
-//   - The problem DISK_FULL at members whose own disks have space: groupfull.go.
-//   - Related code: /node/fullfollowers.go, /persist/logroom.go, /persist/snapshotroom.go.
+// Related code is in /node/fullfollowers.go, /persist/logroom.go and /persist/snapshotroom.go.
 package diskspace

@@ -89,13 +89,15 @@ func New(m *core.Member, s Services) *Dispatcher {
 	d.inline = inlineRequests{Member: m, hub: s.Hub, snapshots: s.Snapshots, health: s.Health}
 	d.admitted = admittedRequests{Member: m}
 	d.waiting = waitingRequests{Member: m, belonging: s.Belonging}
-	d.localReads = localReads{Member: m, catchUp: s.CatchUp, applyQueue: s.ApplyQueue, belonging: s.Belonging}
+	d.localReads = localReads{
+		Member: m, catchUp: s.CatchUp, applyQueue: s.ApplyQueue, belonging: s.Belonging,
+	}
 	d.handover = handoverGate{Member: m, executor: &d.executor, rejecter: &d.rejecter}
 	d.pages = pages{Member: m, applyQueue: s.ApplyQueue}
 	d.executor = executor{
-		Member: m, snapshots: s.Snapshots, applyQueue: s.ApplyQueue, time: s.Time, diskSpace: s.DiskSpace,
-		admitted: &d.admitted, waiting: &d.waiting, queries: &d.queries, rejecter: &d.rejecter,
-		burstProbe: persystem.EdgesOf(m.System).Bursts,
+		Member: m, snapshots: s.Snapshots, applyQueue: s.ApplyQueue, time: s.Time,
+		diskSpace: s.DiskSpace, admitted: &d.admitted, waiting: &d.waiting, queries: &d.queries,
+		rejecter: &d.rejecter, burstProbe: persystem.EdgesOf(m.System).Bursts,
 	}
 	d.queries = queries{Member: m, retries: &d.waiting, rejecter: &d.rejecter}
 	d.rejecter = rejecter{Member: m, addresses: s.Addresses, belonging: s.Belonging}

@@ -6,11 +6,11 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/internal/core"
 	"example.com/raftactor/actor/internal/health"
 	"example.com/raftactor/actor/internal/snapshots"
 	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/wire/reject"
 	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/raftpb"

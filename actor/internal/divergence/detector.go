@@ -22,7 +22,9 @@ func New(
 	m *core.Member, outbox *peers.Outbox, applyQueue *applyqueue.Queue, replayCheck *replay.Check,
 ) *Detector {
 	_ = program() // read the executable now, because an upgrade may replace the file
-	d := &Detector{states: comparisons{Member: m, outbox: outbox, applyQueue: applyQueue, replay: replayCheck}}
+	d := &Detector{states: comparisons{
+		Member: m, outbox: outbox, applyQueue: applyQueue, replay: replayCheck,
+	}}
 	d.results = resultChecker{Member: m, outbox: outbox, comparisons: &d.states}
 	d.states.onSender = d.results.dropOutdated
 	return d

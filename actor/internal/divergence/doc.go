@@ -9,15 +9,8 @@
 // member's state. An outvoted member keeps its Raft vote, because its log is correct, but sends its
 // state to no client and no peer.
 //
-// # Where to start
-//
-//   - Different results: results.go.
-//   - Requests for an immediate comparison of states: hashrequests.go.
-//   - Different states or skipped commands: states.go, /actor/internal/apply/statehash.go.
-//   - Peers with a different executable, whose states are not compared: otherprograms.go.
-//   - A member whose replay differs from its own last run: /actor/internal/replay.
-//   - An outvoted member: outvoted.go, /node/outvoted.go, /internal/member/belonging.go,
-//     /internal/group/verdict/outvoted.go.
+// Package apply computes the hashes (statehash.go). An outvoted member also concerns
+// /node/outvoted.go, /internal/member/belonging.go and /internal/group/verdict/outvoted.go.
 //
 // # Known gaps
 //

@@ -12,7 +12,7 @@ import (
 //
 //   - The member answers no query, and returns no result from its own state machine (packages
 //     dispatch and apply). It still forwards commands, because their results come from the leader.
-//   - The member ends its subscriptions (package membership), and sends neither snapshots nor
+//   - The member ends its subscriptions (package belonging), and sends neither snapshots nor
 //     backups. Instead, it keeps its log for peers that are behind.
 //   - The member campaigns after all other voters. It must still win if no other voter stores the
 //     newest entries. It then accepts no command, and transfers the leadership as soon as a

@@ -50,7 +50,7 @@ func TestAMemberSurvivesWhoeverAsks(t *testing.T) {
 		"a guardian": guardianOf(f), "missing": local("missing"), "the event stream": local("eventstream"),
 		"the dead letters": local("deadletter"), "itself": f.PIDs[leader],
 		"its applier":                   local(actorname.MemberName("g", leader) + "/applier"),
-		"its subscriptions":             local(actorname.MemberName("g", leader) + "/subscriptions"),
+		"its subscriptions":             local(f.PIDs[leader].Id + "/subscriptions"),
 		"of a system that is not there": actor.NewPID("elsewhere:1", "x"),
 		"empty":                         {},
 	}

@@ -243,7 +243,8 @@ func TestAMemberMovesBack(t *testing.T) {
 	s := f.Status(id)
 	home := raftstatus.Member(s, uint64(id)).Address
 	s.Address = "elsewhere"
-	f.System.Root.Send(f.PIDs[leader], &belonging.PeerStatus{Status: s}) // the reply to probeRemoval
+	// This is the reply to probeRemoval.
+	f.System.Root.Send(f.PIDs[leader], &belonging.PeerStatus{Status: s})
 	for _, address := range []string{"elsewhere", home} {
 		actortest.Done[*raftpb.MembersChanged](f, leader, &raftpb.ChangeMembers{
 			Change: raftpb.ChangeMembers_ADD, Id: s.Id, Address: address,

@@ -207,7 +207,7 @@ func TestRecordsKeepTheirTimeWithSlog(t *testing.T) {
 	if len(records) == 0 {
 		t.Fatal("nothing was logged")
 	}
-	ofMember := regexp.MustCompile(`/engine/|/actor/loop`)
+	ofMember := regexp.MustCompile(`/actor/internal/|/actor/loop`)
 	for _, r := range records {
 		source := r.Source()
 		if r.Time.After(before) || source == nil || !ofMember.MatchString(source.File) {

@@ -6,11 +6,11 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/internal/subscribe"
 	"example.com/raftactor/internal/contract/config"
 	"example.com/raftactor/internal/harness/actortest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/raftpb"
 )
 

@@ -41,8 +41,9 @@ type Sources struct {
 func New(member *core.Member, s Sources) *Monitor {
 	m := new(Monitor)
 	m.fitness = fitness{
-		Member: member, catchUp: s.CatchUp, syncs: s.Syncs, applyQueue: s.ApplyQueue, addresses: s.Addresses,
-		ticks: s.Ticks, probation: probation{electionTicks: member.ElectionTicks()},
+		Member: member, catchUp: s.CatchUp, syncs: s.Syncs, applyQueue: s.ApplyQueue,
+		addresses: s.Addresses, ticks: s.Ticks,
+		probation: probation{electionTicks: member.ElectionTicks()},
 	}
 	m.published = publishedStatus{
 		Member: member, addresses: s.Addresses, applyQueue: s.ApplyQueue, ticks: s.Ticks,

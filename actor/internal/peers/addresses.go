@@ -8,10 +8,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/internal/core"
 	"example.com/raftactor/internal/contract/actorname"
 	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/node"
 )
 

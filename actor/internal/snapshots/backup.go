@@ -7,8 +7,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/actor/internal/core"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/descriptors"
 	"example.com/raftactor/internal/wire/reject"
 	"example.com/raftactor/internal/wire/stream"

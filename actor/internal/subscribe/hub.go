@@ -11,10 +11,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/contract/childactor"
 	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/observe/stats"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"

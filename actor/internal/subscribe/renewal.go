@@ -10,9 +10,9 @@ import (
 
 // A subscriber that names no credit does not expect to grant any. Unlimited credit would fill its
 // mailbox, so the hub renews the default credit each time the subscriber has handled all its
-// messages, which an [delivery.Toucher] finds out. The first GrantCredit ends the renewals. The Touch
-// follows the last message of the credit, so a subscriber
-// that grants by itself has done so before it answers, and its answer has no effect.
+// messages, which a [delivery.Toucher] finds out. The first GrantCredit ends the renewals. The
+// Touch follows the last message of the credit, so a subscriber that grants by itself has done so
+// before it answers, and its answer has no effect.
 
 // needsRenewals reports whether the hub has to renew the credit of a new subscription. The link
 // carries no Touch, and renews the credit itself, in the subscriber's process.
@@ -28,7 +28,9 @@ func (h *Hub) renewWhenHandled(s *subscription, process actor.Process) {
 		return
 	}
 	if s.toucher == nil {
-		send := func(touch any) { delivery.SendToSubscriber(h.system, s.subscriber, process, touch) }
+		send := func(touch any) {
+			delivery.SendToSubscriber(h.system, s.subscriber, process, touch)
+		}
 		s.toucher = delivery.NewToucher(h.system, s.subscriber, send, func() { h.renew(s) })
 	}
 	s.toucher.Ask()

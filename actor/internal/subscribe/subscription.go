@@ -8,8 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/wire/request"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"

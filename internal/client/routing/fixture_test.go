@@ -9,8 +9,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/contract/actorname"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

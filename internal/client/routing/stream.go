@@ -7,8 +7,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )

@@ -1,4 +1,4 @@
-// Package hooks declares the optional interfaces that the engine uses if a state machine, a store
+// Package hooks declares the optional interfaces that a raft actor uses if a state machine, a store
 // or a transport implements them.
 //
 // The public interfaces are small and frozen, so that users can implement them. The library's own
@@ -12,8 +12,8 @@
 //	other links     [Advertiser]                     remote/remoting, which does not import it
 //	test kit        [Kit]                            internal/harness/fatetest
 //
-// Package keeper has the contract with the layer above a raft actor. Package host uses a store on
-// disk by its type, *persist.Store.
+// Package keeper has the contract with the layer above a raft actor. Package resources uses a store
+// on disk by its type, *persist.Store.
 //
 // A member checks for each contract once, when it starts, and keeps the result in a field that may
 // be nil.

@@ -19,7 +19,7 @@ type Edges struct {
 	Dial   func(ctx context.Context, address string) (net.Conn, error)
 	// Timer is the source of the ticks of members and clients.
 	Timer timer.Source
-	// SegmentBytes is the size of the log's files in the stores that package host opens.
+	// SegmentBytes is the size of the log's files in the stores that package resources opens.
 	SegmentBytes int64
 	// ChecksumEntries is the number of entries between two checksums of the results.
 	ChecksumEntries uint64

@@ -14,8 +14,8 @@ import (
 // sends a protobuf message, which has no such field. The name of the sender marks these messages
 // instead, also for peers of 0.11.
 
-// RemoteClientName is the name from which delivery.RandomName makes the sender of a client's messages
-// to other actor systems. It is a part of the protocol, and must not change.
+// RemoteClientName is the name from which delivery.RandomName makes the sender of a client's
+// messages to other actor systems. It is a part of the protocol, and must not change.
 const RemoteClientName = "replies"
 
 // isRemoteClient reports whether a sender is a client in a different actor system.

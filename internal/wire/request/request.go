@@ -6,8 +6,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/observe/stats"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/wire/reject"
 	"example.com/raftactor/internal/wire/session"
 	"example.com/raftactor/node"
@@ -231,12 +231,14 @@ func (c *Request) sendReply(system *actor.ActorSystem, r Reply) {
 // the sender gets a rejection instead.
 func (c *Request) sendAsync(system *actor.ActorSystem, r Reply, headers map[string]string) {
 	reply := delivery.WithHeaders(c.replyMessage(r), headers)
-	if len(r.Result) > delivery.RemotingFrameBytesMax/2 { // a smaller result fits, whatever the headers
+	// A smaller result fits, whatever the headers.
+	if len(r.Result) > delivery.RemotingFrameBytesMax/2 {
 		sender, tag, outcome := c.Sender, c.tag, c.LostOutcome()
 		reply = &delivery.Tracked{Message: reply, OnTooLarge: func(reason string, _ bool) {
 			rejected := reject.New(raftpb.Code_TOO_LARGE, outcome, "the result is too large: %s",
 				reason)
-			delivery.Send(system, sender, delivery.WithHeaders(reject.WithTag(rejected, tag), headers))
+			delivery.Send(system, sender,
+				delivery.WithHeaders(reject.WithTag(rejected, tag), headers))
 		}}
 	}
 	delivery.Send(system, c.Sender, reply)

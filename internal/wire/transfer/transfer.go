@@ -7,8 +7,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/platform/compress"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/wire/stream"
 	"example.com/raftactor/node"
 )

@@ -12,7 +12,7 @@
 // includes its number. They therefore detect data from a different position or file as well as a
 // flipped bit.
 //
-// The engine may compress a state, and this package stores the bytes that it receives. An older
+// A raft actor may compress a state, and this package stores the bytes that it receives. An older
 // release would consider a compressed file intact and then fail to restore it, so a compressed file
 // gets version 2.
 //

@@ -10,8 +10,8 @@ import (
 	"os"
 	"time"
 
-	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/platform/persystem"
+	"example.com/raftactor/internal/platform/retry"
 	"example.com/raftactor/internal/platform/tcpdial"
 )
 

@@ -9,12 +9,11 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/hashicorp/go-hclog"
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/harness/proxytest"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/node"
 )
 
@@ -50,7 +49,7 @@ func startSystem(t testing.TB, change func(*Config)) *testSystem {
 		System: address, Address: address,
 		Authorize:     func(Identity, Request) error { return nil },
 		QueueBytesMax: 16 << 20, CommandBytesMax: 1 << 20, MembersMax: 1000, ClientsMax: 1000,
-		PeerTimeout: time.Second, Actors: system, Logger: hclog.NewNullLogger(), Metrics: &Metrics{},
+		PeerTimeout: time.Second, Actors: system, Logger: system.Logger(), Metrics: &Metrics{},
 		Send: func(to *actor.PID, message any) { delivery.Send(system, to, message) },
 		Publish: func(event any) {
 			select {
@@ -111,7 +110,7 @@ func startGroup(t testing.TB, count int, change func(*raft.Config)) (systems []*
 	for i, s := range systems {
 		cfg := raft.Config{
 			Group: "g", ID: raft.ID(i + 1), Members: members, Store: raft.NewMemoryStore(), Transport: s.Transport,
-			Logger: hclog.NewNullLogger(),
+			Logger: slog.New(slog.DiscardHandler),
 		}
 		if change != nil {
 			change(&cfg)

@@ -38,7 +38,8 @@ func (r remoteActor) SendUserMessage(pid *actor.PID, posted any) {
 		p.undelivered(m)
 		return
 	}
-	if isProbe := delivery.HeadersOf(posted)[delivery.ProbeHeader] != ""; isProbe != p.isProbed.Load() {
+	isProbe := delivery.HeadersOf(posted)[delivery.ProbeHeader] != ""
+	if isProbe != p.isProbed.Load() {
 		p.isProbed.Store(isProbe)
 	}
 	p.recordSubscription(m, request, sender)

@@ -76,9 +76,9 @@ var _ delivery.BoundedProcess = (*caller)(nil)
 // roomTimeout limits the time for which a subscription waits for its client.
 const roomTimeout = time.Minute
 
-// SendWhenRoom implements [delivery.BoundedProcess]. Subscriptions may queue at most one frame's worth
-// of data, so that they leave room for replies, and for other clients. A subscription with little
-// to send does not wait for subscriptions that flood the connection.
+// SendWhenRoom implements [delivery.BoundedProcess]. Subscriptions may queue at most one frame's
+// worth of data, so that they leave room for replies, and for other clients. A subscription with
+// little to send does not wait for subscriptions that flood the connection.
 func (r *caller) SendWhenRoom(pid *actor.PID, message any) {
 	m, _ := actor.UnwrapEnvelopeMessage(message).(proto.Message)
 	if r.conn.queue.isShort(flowKey{name: pid.Id}, proto.Size(m)) {

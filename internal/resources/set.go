@@ -33,25 +33,25 @@ type Config struct {
 	// Heal lets a damaged store in Dir repair itself.
 	Heal bool
 	// Peers asks the other processes about the groups of a store that is damaged or was repaired. It
-	// is needed only in that case, and may use the host's connections.
+	// is needed only in that case, and may use the set's connections.
 	Peers Peers
 	// Address is the member's advertised address, and Listen the address to bind. Without an Address,
-	// the host opens connections only if IsClient or Remote is set.
+	// the set opens connections only if IsClient or Remote is set.
 	Address, Listen            string
 	IsClient                   bool
 	TLS                        TLS
 	Insecure, InsecureRemoting bool
-	// Remote provides the connections, or is nil. The host does not stop it.
+	// Remote provides the connections, or is nil. The set does not stop it.
 	Remote          *raftremote.Remote
 	CommandBytesMax int
 	QueueBytesMax   int
 	PeerTimeout     time.Duration
-	// Logger gets the records of the store and the connections, if this host opens them.
+	// Logger gets the records of the store and the connections, if this set opens them.
 	Logger hclog.Logger
 }
 
-// A Host contains the store and the transport that a member needs.
-type Host struct {
+// A Set contains the store and the transport that a member needs.
+type Set struct {
 	Store     raft.Store
 	Transport raft.Transport
 	// TransportHooks contains the optional interfaces that Transport implements.
@@ -80,78 +80,78 @@ type Host struct {
 }
 
 // Open opens the connections and the store. After an error, nothing is left open.
-func Open(system *actor.ActorSystem, cfg Config) (*Host, error) {
+func Open(system *actor.ActorSystem, cfg Config) (*Set, error) {
 	// Reject a simulated directory in a real actor system. The member would open a real port, and
 	// waiting for that port would stop the test's fake time.
 	if disk.IdleGate(cfg.Dir) != nil && persystem.IdleGate(system) == nil {
 		return nil, errors.New("the options are those of a process of raftactortest, but the " +
 			"actor system is not: use the one that the test passes to the program")
 	}
-	h := &Host{Store: cfg.Store, Transport: raft.NewMemoryTransport(), Repair: &Repair{}}
-	h.tombstones = sharedTombstones.Of(system)
+	res := &Set{Store: cfg.Store, Transport: raft.NewMemoryTransport(), Repair: &Repair{}}
+	res.tombstones = sharedTombstones.Of(system)
 	if cfg.Remote != nil || cfg.Address != "" || cfg.IsClient {
-		if err := h.connect(system, cfg); err != nil {
+		if err := res.connect(system, cfg); err != nil {
 			return nil, err
 		}
 	}
 	if cfg.Dir != "" {
 		store, err := acquireStore(system, cfg)
 		if err != nil {
-			return nil, errors.Join(err, h.Close(context.Background()))
+			return nil, errors.Join(err, res.Close(context.Background()))
 		}
-		h.Store, h.own, h.Repair = store.store, store.store, store.repair.Load()
-		h.kept = store.kept
-		h.onClose(func(context.Context) error { return store.release() })
-		if t := h.TransportHooks.Network; t != nil && t.Cluster() != "" {
-			if err := h.own.BindCluster(t.Cluster()); err != nil {
-				return nil, errors.Join(err, h.Close(context.Background()))
+		res.Store, res.own, res.Repair = store.store, store.store, store.repair.Load()
+		res.kept = store.kept
+		res.onClose(func(context.Context) error { return store.release() })
+		if t := res.TransportHooks.Network; t != nil && t.Cluster() != "" {
+			if err := res.own.BindCluster(t.Cluster()); err != nil {
+				return nil, errors.Join(err, res.Close(context.Background()))
 			}
 		}
 	}
-	if h.Store == nil {
-		h.Store, h.LacksDir = raft.NewMemoryStore(), true
+	if res.Store == nil {
+		res.Store, res.LacksDir = raft.NewMemoryStore(), true
 	}
-	if h.IsDurable() {
-		if err := rescue.CheckFinished(h.dir()); err != nil {
-			return nil, errors.Join(err, h.Close(context.Background()))
+	if res.IsDurable() {
+		if err := rescue.CheckFinished(res.dir()); err != nil {
+			return nil, errors.Join(err, res.Close(context.Background()))
 		}
-		h.lock = statLock(h.dir())
-		rescue.MarkOriginal(h.dir())
-		h.tombstones.addDir(h.dir())
-		h.finishDeletions(system, cfg.Logger)
-		h.onClose(inventories.Of(system).add(h))
+		res.lock = statLock(res.dir())
+		rescue.MarkOriginal(res.dir())
+		res.tombstones.addDir(res.dir())
+		res.finishDeletions(system, cfg.Logger)
+		res.onClose(inventories.Of(system).add(res))
 	}
-	return h, nil
+	return res, nil
 }
 
 // disk returns Store, or the store that it wraps, if that is on disk. Otherwise it returns nil.
-func (h *Host) disk() *persist.Store {
-	store, _ := hooks.As[*persist.Store](h.Store)
+func (res *Set) disk() *persist.Store {
+	store, _ := hooks.As[*persist.Store](res.Store)
 	return store
 }
 
 // IsInMemory reports whether the store is the library's own in-memory store.
-func (h *Host) IsInMemory() bool {
-	_, ok := hooks.As[*raft.MemoryStore](h.Store)
+func (res *Set) IsInMemory() bool {
+	_, ok := hooks.As[*raft.MemoryStore](res.Store)
 	return ok
 }
 
 // Losses returns the features that are unavailable because a wrapper hides the underlying store.
-func (h *Host) Losses() []hooks.Loss {
-	if !hooks.Hides[*persist.Store](h.Store) && !hooks.Hides[deleter](h.Store) {
+func (res *Set) Losses() []hooks.Loss {
+	if !hooks.Hides[*persist.Store](res.Store) && !hooks.Hides[deleter](res.Store) {
 		return nil
 	}
-	return []hooks.Loss{hooks.NewLoss(h.Store, "the deletion of groups with their tombstones, "+
+	return []hooks.Loss{hooks.NewLoss(res.Store, "the deletion of groups with their tombstones, "+
 		"and the checks of stored data at the start", "add the method Unwrap() raft.Store")}
 }
 
 // FounderStore returns the store to use for a member that bootstraps a group together with other
-// founders. It opens members with [persist.Store.OpenFounder] if the host owns the store.
-func (h *Host) FounderStore() raft.Store {
-	if h.own == nil {
-		return h.Store
+// founders. It opens members with [persist.Store.OpenFounder] if the set owns the store.
+func (res *Set) FounderStore() raft.Store {
+	if res.own == nil {
+		return res.Store
 	}
-	return founderStore{h.own}
+	return founderStore{res.own}
 }
 
 type founderStore struct{ store *persist.Store }
@@ -160,7 +160,7 @@ func (s founderStore) Open(group string, id raft.ID) (node.Storage, error) {
 	return s.store.OpenFounder(group, id)
 }
 
-func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
+func (res *Set) connect(system *actor.ActorSystem, cfg Config) error {
 	if cfg.Remote != nil && !cfg.IsClient && cfg.Remote.Address() == "" {
 		return errors.New("the Remote has no address: set its Listen, and call Start or Attach " +
 			"first")
@@ -178,27 +178,27 @@ func (h *Host) connect(system *actor.ActorSystem, cfg Config) error {
 	if err != nil {
 		return err
 	}
-	h.Transport, h.TransportHooks = transport, hooks.TransportOf(transport)
-	h.onClose(func(ctx context.Context) error {
+	res.Transport, res.TransportHooks = transport, hooks.TransportOf(transport)
+	res.onClose(func(ctx context.Context) error {
 		release(ctx)
 		return nil
 	})
 	return nil
 }
 
-func (h *Host) onClose(release func(context.Context) error) {
-	h.releases = append(h.releases, release)
+func (res *Set) onClose(release func(context.Context) error) {
+	res.releases = append(res.releases, release)
 }
 
 // Hold delays Close until release is called. It reports false if Close has been called.
-func (h *Host) Hold() (release func(), ok bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.isClosed {
+func (res *Set) Hold() (release func(), ok bool) {
+	res.mu.Lock()
+	defer res.mu.Unlock()
+	if res.isClosed {
 		return nil, false
 	}
-	h.holds.Add(1)
-	return h.holds.Done, true
+	res.holds.Add(1)
+	return res.holds.Done, true
 }
 
 // closeGrace is how long Close keeps waiting after its context has ended. The connections may use
@@ -207,12 +207,12 @@ const closeGrace = 250 * time.Millisecond
 
 // Close releases the connections and the store. Further calls do nothing. If it has not finished
 // shortly after ctx has ended, it returns ctx.Err(), and continues in the background.
-func (h *Host) Close(ctx context.Context) error {
-	h.mu.Lock()
-	h.isClosed = true
-	h.mu.Unlock()
+func (res *Set) Close(ctx context.Context) error {
+	res.mu.Lock()
+	res.isClosed = true
+	res.mu.Unlock()
 	closed := make(chan error, 1)
-	go func() { closed <- h.release(ctx) }()
+	go func() { closed <- res.release(ctx) }()
 	select {
 	case err := <-closed:
 		return err
@@ -226,23 +226,23 @@ func (h *Host) Close(ctx context.Context) error {
 	}
 }
 
-func (h *Host) release(ctx context.Context) error {
-	h.holds.Wait()
-	h.closing.Lock()
-	defer h.closing.Unlock()
+func (res *Set) release(ctx context.Context) error {
+	res.holds.Wait()
+	res.closing.Lock()
+	defer res.closing.Unlock()
 	var errs []error
-	for _, release := range h.releases {
+	for _, release := range res.releases {
 		errs = append(errs, release(ctx))
 	}
-	h.releases = nil
+	res.releases = nil
 	return errors.Join(errs...)
 }
 
-// CloseAfterDeletion is like Close, for the host of a deleted group. The deletion may still be
-// running, and delay the close through [Host.Hold]. If ctx ends first, it returns nil, and the host
+// CloseAfterDeletion is like Close, for the set of a deleted group. The deletion may still be
+// running, and delay the close through [Set.Hold]. If ctx ends first, it returns nil, and the set
 // closes in the background.
-func (h *Host) CloseAfterDeletion(ctx context.Context) error {
-	if err := h.Close(ctx); !errors.Is(err, ctx.Err()) {
+func (res *Set) CloseAfterDeletion(ctx context.Context) error {
+	if err := res.Close(ctx); !errors.Is(err, ctx.Err()) {
 		return err
 	}
 	return nil
