@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/hashicorp/go-hclog"
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
@@ -110,7 +111,7 @@ func startGroup(t testing.TB, count int, change func(*raft.Config)) (systems []*
 	for i, s := range systems {
 		cfg := raft.Config{
 			Group: "g", ID: raft.ID(i + 1), Members: members, Store: raft.NewMemoryStore(), Transport: s.Transport,
-			Logger: slog.New(slog.DiscardHandler),
+			Logger: hclog.NewNullLogger(),
 		}
 		if change != nil {
 			change(&cfg)
