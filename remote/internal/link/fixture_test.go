@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/internal/harness/proxytest"
+	"example.com/raftactor/internal/platform/delivery"
 	"example.com/raftactor/node"
 )
 
@@ -50,7 +50,7 @@ func startSystem(t testing.TB, change func(*Config)) *testSystem {
 		System: address, Address: address,
 		Authorize:     func(Identity, Request) error { return nil },
 		QueueBytesMax: 16 << 20, CommandBytesMax: 1 << 20, MembersMax: 1000, ClientsMax: 1000,
-		PeerTimeout: time.Second, Actors: system, Logger: hclog.NewNullLogger(), Metrics: &Metrics{},
+		PeerTimeout: time.Second, Actors: system, Logger: system.Logger(), Metrics: &Metrics{},
 		Send: func(to *actor.PID, message any) { delivery.Send(system, to, message) },
 		Publish: func(event any) {
 			select {
