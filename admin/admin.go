@@ -74,8 +74,8 @@ type Group interface {
 
 type handler struct {
 	Options
-	groups *groupSet
-	survey survey
+	groups    *groupSet
+	overviews overviewCache
 	// stopping is done when an HTTP server shuts down. It ends the event streams, because the
 	// server waits for all requests to end.
 	stopping context.Context
@@ -104,7 +104,7 @@ func SystemHandler(o Options, system *actor.ActorSystem) http.Handler {
 }
 
 func newHandler(o Options, groups *groupSet) *handler {
-	h := &handler{Options: o, groups: groups, survey: survey{groups: groups}}
+	h := &handler{Options: o, groups: groups, overviews: overviewCache{groups: groups}}
 	h.stopping, h.stop = context.WithCancel(context.Background())
 	return h
 }

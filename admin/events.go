@@ -64,7 +64,7 @@ func (h *handler) events(w http.ResponseWriter, r *http.Request) {
 
 func (h *handler) groupLinks(ctx context.Context) []groupLink {
 	links := []groupLink{}
-	if o := h.survey.current(ctx).redacted; o != nil {
+	if o := h.overviews.current(ctx).redacted; o != nil {
 		for _, g := range o.Groups {
 			links = append(links, groupLink{g.Name, g.Verdict.Level})
 		}

@@ -56,7 +56,7 @@ func newOverview(now time.Time, groups []summary) *overview {
 
 // currentOverview returns the overview that a request may read, or nil if ctx is done first.
 func (h *handler) currentOverview(ctx context.Context, r *http.Request) *overview {
-	o := h.survey.current(ctx)
+	o := h.overviews.current(ctx)
 	isHidden := func(s summary) bool { return !h.showsDetails(r, s.Name) }
 	return o.get(o.full != nil && !slices.ContainsFunc(o.full.Groups, isHidden))
 }

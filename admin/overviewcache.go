@@ -20,17 +20,17 @@ const (
 	surveyTimeout = 2 * time.Second
 )
 
-// A survey asks the members of all groups for an overview, when a request needs a new one. It is
-// safe for concurrent use.
-type survey struct {
+// An overviewCache surveys all groups when a request needs a new overview. It is safe for
+// concurrent use.
+type overviewCache struct {
 	groups *groupSet
 
 	mu     sync.Mutex
-	latest *surveyRound // guarded by mu; nil before the first
+	latest *overviewRound // guarded by mu; nil before the first
 }
 
-// A surveyRound computes one overview. Its other fields are valid once done is closed.
-type surveyRound struct {
+// An overviewRound computes one overview. Its other fields are valid once done is closed.
+type overviewRound struct {
 	done     chan struct{}
 	overview redactable[*overview]
 	expires  time.Time
@@ -38,14 +38,14 @@ type surveyRound struct {
 
 // current returns an overview that has not expired, or nil pointers if ctx is done first. In that
 // case the round continues, and the next call gets its result.
-func (s *survey) current(ctx context.Context) redactable[*overview] {
-	s.mu.Lock()
-	if s.latest == nil || isClosed(s.latest.done) && time.Now().After(s.latest.expires) {
-		s.latest = &surveyRound{done: make(chan struct{})}
-		go s.latest.run(s.groups.onePerGroup())
+func (c *overviewCache) current(ctx context.Context) redactable[*overview] {
+	c.mu.Lock()
+	if c.latest == nil || isClosed(c.latest.done) && time.Now().After(c.latest.expires) {
+		c.latest = &overviewRound{done: make(chan struct{})}
+		go c.latest.run(c.groups.onePerGroup())
 	}
-	round := s.latest
-	s.mu.Unlock()
+	round := c.latest
+	c.mu.Unlock()
 	select {
 	case <-round.done:
 		return round.overview
@@ -54,7 +54,7 @@ func (s *survey) current(ctx context.Context) redactable[*overview] {
 	}
 }
 
-func (r *surveyRound) run(groups []*watcher) {
+func (r *overviewRound) run(groups []*watcher) {
 	defer close(r.done)
 	summaries := make([]redactable[summary], len(groups))
 	var silent group.Silence
