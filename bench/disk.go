@@ -9,6 +9,7 @@ import (
 
 	"example.com/raftactor/bench/internal/cloud"
 	"example.com/raftactor/bench/internal/page"
+	"example.com/raftactor/bench/internal/workload"
 )
 
 // errNoDisk is what durable workloads get where nothing is durable.
@@ -22,7 +23,7 @@ func makeBase(o options, host *cloud.Host, stderr io.Writer) (string, error) {
 	}
 	durable := false
 	for _, name := range o.workloads {
-		durable = durable || workloadNamed(name).kind != inMemory
+		durable = durable || workload.Named(name).Kind != workload.InMemory
 	}
 	places := []string{o.dir}
 	if o.dir == "" {
@@ -36,7 +37,8 @@ func makeBase(o options, host *cloud.Host, stderr io.Writer) (string, error) {
 			continue
 		}
 		if durable && inRAM(page.FileSystem(place)) {
-			fmt.Fprintf(stderr, "WARNING: %s is on %s, in memory: the durable figures of this run are worth nothing\n",
+			fmt.Fprintf(stderr, "WARNING: %s is on %s, in memory: "+
+				"the durable figures of this run are worth nothing\n",
 				place, page.FileSystem(place))
 		}
 		base, err := os.MkdirTemp(place, "raftactor-bench-")

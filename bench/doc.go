@@ -1,22 +1,17 @@
-// Command bench shows, on the machine that it runs on, how fast replicated logs are: raftactor, the
-// libraries that a user would pick instead, and floors that are not Raft and say what the hardware
-// leaves to any of them.
+// Command bench compares the speed of replicated logs on the host that it runs on: raftactor, the
+// libraries that a user would pick instead, and floors, which are not Raft and show the limits of
+// the hardware.
 //
 //	go run . -quick
 //	go run . -workloads W2 -payload 16 -concurrency 64 -rounds 5
 //
-// Read the files in this order:
+// This package reads the flags, and decides the order of the turns. The work is done below
+// internal:
 //
-//   - floor_mem.go, floor_wal.go, intake.go: the floors
-//   - contender.go: the interface, which ours.go, etcd.go and others implement
-//   - tally.go, check.go: the state machine, and its comparison with the acknowledged commands
-//   - load.go, actors.go: the proposers, as goroutines or as an actor
-//   - turn.go, pipe.go, child.go: one contender's turn, in a process of its own
-//   - failover.go: a turn in which the leader's process ends
-//   - snapshots.go: a turn with a large state
-//   - groups.go, groups_host.go: a turn with many groups
-//   - state.go, kv.go, program.go: turns of contenders that are programs of their own
-//   - driver.go: the order of the turns
-//   - model.go, internal/cloud: the model of cloud hardware
-//   - stats.go, metrics.go, table.go, sheet.go, markdown.go, chart.go: the report
+//   - workload: the tasks, and the form of their results
+//   - contender, lineup: the interface with a package for each library, and the list of all
+//   - turn: the measurement of one contender in one cell
+//   - load, tally: the proposers, and the state machine that counts their commands
+//   - report: the tables and the chart
+//   - cloud: the model of cloud hardware
 package main

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,107 +11,12 @@ import (
 	"time"
 
 	"example.com/raftactor/bench/internal/cloud"
-	"example.com/raftactor/bench/internal/page"
+	"example.com/raftactor/bench/internal/contender"
+	"example.com/raftactor/bench/internal/lineup"
+	"example.com/raftactor/bench/internal/report"
+	"example.com/raftactor/bench/internal/turn"
+	"example.com/raftactor/bench/internal/workload"
 )
-
-// An outcome is how a turn has ended: in the words of its process.
-type outcome struct {
-	Measurement measurement
-	Cannot      bool
-	Error       string
-	IsTimeout   bool
-}
-
-func outcomeOf(m measurement, err error) outcome {
-	switch {
-	case errors.Is(err, errCannot):
-		return outcome{Cannot: true}
-	case err != nil:
-		return outcome{Error: err.Error(), IsTimeout: isTimeout(err)}
-	}
-	return outcome{Measurement: m}
-}
-
-// beTurn is what the process of a turn does.
-func beTurn() error {
-	var s slicer
-	return serve(func(ctx context.Context, j job) (_ outcome, err error) {
-		var m measurement
-		if j.IsSlice {
-			m, err = s.take(ctx, j)
-		} else {
-			m, err = takeTurn(ctx, j, os.Stderr)
-		}
-		return outcomeOf(m, err), nil
-	})
-}
-
-// A runner is the process of a turn. The processes of replicas inherit its standard error: when
-// close returns, they have ended, too, and write no more files.
-type runner struct {
-	*pipe
-	log tail
-	// unmount removes the volumes of a runner of slices, after close.
-	unmount func() error
-}
-
-func startRunner() (r *runner, err error) {
-	r = &runner{}
-	r.pipe, err = startProcess(turnProcess, &r.log)
-	return r, err
-}
-
-func (r *runner) run(ctx context.Context, j job) (o outcome, err error) {
-	loads := time.Duration(len(j.loads())) * (j.WarmUp + j.Duration)
-	ctx, cancel := context.WithTimeout(ctx, j.FirstWarmUp+loads+j.TurnLimit+turnTime)
-	defer cancel()
-	err = r.ask(ctx, j, &o)
-	return o, err
-}
-
-// explain adds the end of the log to a failure.
-func (r *runner) explain(o outcome, err error) (outcome, error) {
-	said := r.log.String()
-	if err != nil {
-		err = fmt.Errorf("%w; its log ends with:\n%s", err, said)
-	}
-	if o.Error != "" && said != "" {
-		o.Error += "; its log ends with:\n" + said
-	}
-	return o, err
-}
-
-// runTurn has a new process take a turn.
-func runTurn(ctx context.Context, j job) (outcome, error) {
-	r, err := startRunner()
-	if err != nil {
-		return outcome{}, err
-	}
-	o, err := r.run(ctx, j)
-	if closed := r.close(); err != nil {
-		err = errors.Join(err, closed)
-	}
-	return r.explain(o, err)
-}
-
-// turnTime bounds what a turn may take beside the load: startTime, drainTime,
-// checkTime, and stopping.
-const turnTime = 7 * time.Minute
-
-// A series is what one contender has shown in one cell.
-type series struct {
-	Cell      cell
-	Contender string
-	Rounds    []measurement
-	IsSliced  bool `json:",omitempty"`
-	// IsBaseline: the tables show the contender only in the ratios of others.
-	IsBaseline bool   `json:",omitempty"`
-	Timeouts   int    `json:",omitempty"` // of a peer's turns
-	Error      string `json:",omitempty"` // why it is out of the run
-	Absent     string `json:",omitempty"` // what this machine lacks for it
-	cannot     bool
-	isExcused  bool // Error does not fail the run
-}
 
 // A driver has all contenders take their turns.
 type driver struct {
@@ -120,18 +24,18 @@ type driver struct {
 	host     *cloud.Host // nil on real hardware
 	base     string      // the directory for all stores
 	progress io.Writer   // gets a line for each turn
-	series   []*series
-	programs map[string]string   // by contender
-	runners  map[turnKey]*runner // of slices
+	series   []*report.Series
+	programs map[string]string        // by contender
+	runners  map[turnKey]*sliceRunner // of slices
 }
 
 // newSeries returns an empty series for each contender in each cell.
-func (o options) newSeries() (all []*series) {
+func (o options) newSeries() (all []*report.Series) {
 	for _, c := range o.cells() {
-		for _, who := range contenders() {
-			if slices.Contains(o.contenders, who.name) && who.can(workloadNamed(c.Workload)) {
-				s := &series{Cell: c, Contender: who.name, IsSliced: o.isSliced(c)}
-				s.IsBaseline = who.name == o.baseline
+		for _, who := range lineup.All() {
+			if slices.Contains(o.contenders, who.Name) && who.Can(workload.Named(c.Workload)) {
+				s := &report.Series{Cell: c, Contender: who.Name, IsSliced: o.isSliced(c)}
+				s.IsBaseline = who.Name == o.baseline
 				all = append(all, s)
 			}
 		}
@@ -144,15 +48,15 @@ func (o options) newSeries() (all []*series) {
 func (d *driver) run(ctx context.Context) error {
 	d.series = d.newSeries()
 	d.build(ctx)
-	d.runners = map[turnKey]*runner{}
+	d.runners = map[turnKey]*sliceRunner{}
 	defer d.closeRunners()
 	err := d.takeRounds(ctx)
-	d.series = slices.DeleteFunc(d.series, func(s *series) bool { return s.cannot })
+	d.series = slices.DeleteFunc(d.series, func(s *report.Series) bool { return s.Cannot })
 	if !errors.Is(err, errLimit) {
 		return err
 	}
 	for _, s := range d.series {
-		if s.takesTurns() && len(s.Rounds) == 0 {
+		if s.TakesTurns() && len(s.Rounds) == 0 {
 			s.Error = fmt.Sprintf("no turn within the limit of %v", d.limit)
 		}
 	}
@@ -178,7 +82,7 @@ func (d *driver) takeRounds(ctx context.Context) error {
 		begin := time.Now()
 		for _, shared := range turns {
 			s := shared[0]
-			if !s.takesTurns() || round >= d.roundsOf(s.Cell) {
+			if !s.TakesTurns() || round >= d.roundsOf(s.Cell) {
 				continue
 			}
 			if err := d.turn(ctx, shared); err != nil {
@@ -186,8 +90,9 @@ func (d *driver) takeRounds(ctx context.Context) error {
 				return err
 			}
 			for _, s := range shared {
-				fmt.Fprintf(d.progress, "[%v] round %d of %d, %v: %-24s %s\n", time.Since(start).Round(time.Second),
-					round+1, d.roundsOf(s.Cell), s.Cell, s.Contender, s.newest())
+				fmt.Fprintf(d.progress, "[%v] round %d of %d, %v: %-24s %s\n",
+					time.Since(start).Round(time.Second),
+					round+1, d.roundsOf(s.Cell), s.Cell, s.Contender, s.Newest())
 			}
 		}
 		if took := time.Since(begin); round == 0 || took < fastest {
@@ -200,19 +105,19 @@ func (d *driver) takeRounds(ctx context.Context) error {
 
 // A turnKey names loads that differ only in the number in flight. They share their replicas.
 type turnKey struct {
-	cell
+	workload.Cell
 	contender string
 }
 
-func turnKeyOf(c cell, contender string) turnKey {
+func turnKeyOf(c workload.Cell, contender string) turnKey {
 	c.Outstanding = 0
 	return turnKey{c, contender}
 }
 
 // turns returns the series of each turn in a round. A slice has only one, so that the contenders of
 // a column follow each other closely.
-func (d *driver) turns() [][]*series {
-	return groupBy(d.series, func(s *series) turnKey {
+func (d *driver) turns() [][]*report.Series {
+	return report.GroupBy(d.series, func(s *report.Series) turnKey {
 		if s.IsSliced {
 			return turnKey{s.Cell, s.Contender}
 		}
@@ -220,27 +125,26 @@ func (d *driver) turns() [][]*series {
 	})
 }
 
-func (s *series) takesTurns() bool { return !s.cannot && s.Error == "" && s.Absent == "" }
-
 var (
 	errInterrupted = errors.New("interrupted; the table has the earlier results")
 	errLimit       = errors.New("reached the time limit")
 )
 
 // turn adds a measurement to each series of a turn, or says in them why there is none.
-func (d *driver) turn(ctx context.Context, shared []*series) error {
+func (d *driver) turn(ctx context.Context, shared []*report.Series) error {
 	first := shared[0]
-	j := job{
+	j := workload.Job{
 		Cell: first.Cell, Contender: first.Contender, Program: d.programs[first.Contender],
-		FirstWarmUp: d.firstWarmUp, WarmUp: first.Cell.warmUp(d.warmUp),
-		Duration: first.Cell.duration(d.duration), SkipsIdle: len(first.Rounds) > 0,
+		FirstWarmUp: d.firstWarmUp, WarmUp: first.Cell.WarmUp(d.warmUp),
+		Duration: first.Cell.Duration(d.duration), SkipsIdle: len(first.Rounds) > 0,
 		Seed:   uint64(len(first.Rounds)),
-		Settle: d.settle, TurnLimit: d.turnLimit, Dir: filepath.Join(d.base, "turn"), Profiles: d.profiles,
+		Settle: d.settle, TurnLimit: d.turnLimit, Dir: filepath.Join(d.base, "turn"),
+		Profiles: d.profiles,
 	}
 	for _, s := range shared[1:] {
 		j.Then = append(j.Then, s.Cell.Outstanding)
 	}
-	o, err := first.repeatAfterTimeouts(func() (outcome, error) {
+	o, err := repeatAfterTimeouts(first, func() (turn.Outcome, error) {
 		return d.runJob(ctx, j, first.IsSliced)
 	})
 	if err == nil {
@@ -250,9 +154,9 @@ func (d *driver) turn(ctx context.Context, shared []*series) error {
 }
 
 // runJob returns the errors of the whole run. The outcome has those of the contender.
-func (d *driver) runJob(ctx context.Context, j job, isSlice bool) (outcome, error) {
+func (d *driver) runJob(ctx context.Context, j workload.Job, isSlice bool) (turn.Outcome, error) {
 	if err := os.Mkdir(j.Dir, 0o700); err != nil {
-		return outcome{}, err
+		return turn.Outcome{}, err
 	}
 	run := d.runTurnOnVolumes
 	if isSlice {
@@ -261,11 +165,11 @@ func (d *driver) runJob(ctx context.Context, j job, isSlice bool) (outcome, erro
 	o, err := run(ctx, j)
 	switch removed := os.RemoveAll(j.Dir); {
 	case errors.Is(context.Cause(ctx), errLimit):
-		return outcome{}, errLimit
+		return turn.Outcome{}, errLimit
 	case ctx.Err() != nil:
-		return outcome{}, errInterrupted
+		return turn.Outcome{}, errInterrupted
 	case removed != nil:
-		return outcome{}, removed
+		return turn.Outcome{}, removed
 	case err != nil:
 		o.Error = err.Error()
 	}
@@ -273,86 +177,46 @@ func (d *driver) runJob(ctx context.Context, j job, isSlice bool) (outcome, erro
 }
 
 // record adds the outcome of a turn to its series.
-func record(shared []*series, o outcome) {
-	results := append([]measurement{o.Measurement}, o.Measurement.Then...)
+func record(shared []*report.Series, o turn.Outcome) {
+	results := append([]workload.Measurement{o.Measurement}, o.Measurement.Then...)
 	results[0].Then = nil
 	for i, s := range shared {
-		if s.Error, s.cannot = o.Error, o.Cannot; s.takesTurns() {
+		if s.Error, s.Cannot = o.Error, o.Cannot; s.TakesTurns() {
 			s.Rounds = append(s.Rounds, results[i])
 		}
-		s.isExcused = shared[0].isExcused
+		s.IsExcused = shared[0].IsExcused
 	}
-}
-
-// newest says what the last turn has shown.
-func (s *series) newest() string {
-	switch {
-	case s.cannot:
-		return "cannot do that"
-	case s.Error != "":
-		return "FAILED: " + s.Error
-	}
-	m := s.Rounds[len(s.Rounds)-1]
-	switch w := workloadNamed(s.Cell.Workload); {
-	case w.rows != nil:
-		return "done"
-	case w.idle:
-		return fmt.Sprintf("%.1f %% of a core, %.1f KiB and %.1f goroutines a group",
-			m.IdleCPUPercent, m.BytesPerGroup/1024, m.GoroutinesPerGroup)
-	case w.kind == inFailover:
-		return fmt.Sprintf("writes stopped for %.1f ms", m.FailoverMillis)
-	}
-	return fmt.Sprintf("%9.0f/s  p50 %.0f us  p99 %.0f us", m.PerSecond, m.P50Micros, m.P99Micros)
 }
 
 // failures describes the errors of the contenders.
 func (d *driver) failures() []string {
 	var all []string
 	for _, s := range d.series {
-		if s.Error != "" && !s.isExcused {
+		if s.Error != "" && !s.IsExcused {
 			all = append(all, fmt.Sprintf("%s in %v: %s", s.Contender, s.Cell, s.Error))
 		}
 	}
 	return all
 }
 
-// A report is all of a run, for machines.
-type report struct {
-	Command string
-	Commit  string `json:",omitempty"`
-	Machine page.Machine
-	Model   *modelInfo `json:",omitempty"` // nil on real hardware
-	Series  []*series
-}
-
-// writeJSON writes the report to a file, or to standard output if that is "-".
-func writeJSON(name string, r report, stdout io.Writer) error {
-	text, err := json.MarshalIndent(r, "", "\t")
-	if err != nil {
-		return err
-	}
-	text = append(text, '\n')
-	if name == "-" {
-		_, err = stdout.Write(text)
-		return err
-	}
-	return os.WriteFile(name, text, 0o644)
-}
-
-// readJSON reads what writeJSON has written.
-func readJSON(name string) (report, error) {
-	var r report
-	text, err := os.ReadFile(name)
-	if err != nil {
-		return r, err
-	}
-	if err := json.Unmarshal(text, &r); err != nil {
-		return r, fmt.Errorf("%s is no report of -json: %w", name, err)
-	}
-	for _, s := range r.Series {
-		if s == nil || !slices.Contains(workloadNames(), s.Cell.Workload) {
-			return r, fmt.Errorf("%s has a workload that this version does not know", name)
+// build finds the programs of the contenders that have one.
+func (d *driver) build(ctx context.Context) {
+	d.programs = map[string]string{}
+	for _, c := range lineup.All() {
+		if c.Build == nil || report.SeriesNamed(d.series, c.Name) == nil {
+			continue
+		}
+		fmt.Fprintf(d.progress, "preparing %s\n", c.Name)
+		program, err := c.Build(ctx, contender.Setup{Dir: d.base, Etcd: d.etcd})
+		d.programs[c.Name] = program
+		for _, s := range d.series {
+			switch absent, isAbsent := errors.AsType[contender.AbsentError](err); {
+			case err == nil || s.Contender != c.Name:
+			case isAbsent:
+				s.Absent = string(absent)
+			default:
+				s.Error = err.Error()
+			}
 		}
 	}
-	return r, nil
 }

@@ -13,6 +13,8 @@ import (
 
 	"example.com/raftactor/bench/internal/cloud"
 	"example.com/raftactor/bench/internal/page"
+	"example.com/raftactor/bench/internal/report"
+	"example.com/raftactor/bench/internal/turn"
 )
 
 // Exit codes.
@@ -35,20 +37,12 @@ func beProcess() (code int, is bool) {
 	if cloud.IsChild() {
 		return run(os.Args[1:], os.Stdout, os.Stderr), true
 	}
-	part := map[string]func() error{
-		turnProcess: beTurn, replicaProcess: beReplica, hostProcess: beHost,
-	}[os.Getenv(roleEnv)]
-	if part == nil {
-		return exitOK, false
-	}
-	// The terminal tells all processes of an interrupt; these end by their
-	// standard input.
-	signal.Ignore(os.Interrupt, syscall.SIGTERM)
-	if err := part(); err != nil {
+	isChild, err := turn.Serve()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return exitFailed, true
 	}
-	return exitOK, true
+	return exitOK, isChild
 }
 
 func run(args []string, stdout, stderr io.Writer) int {
@@ -97,13 +91,14 @@ func bench(
 		return err
 	}
 	command := strings.Join(append([]string{"go run ."}, args...), " ")
-	r := report{Command: command, Machine: page.DescribeMachine(base)}
+	r := report.Report{Command: command, Machine: page.DescribeMachine(base)}
 	r.Commit, r.Model = page.BuiltCommit(), model
 	if model != nil {
 		r.Machine.FileSystem = "ext4 on modelled volumes"
 	}
 	d := &driver{options: o, host: host, base: base, progress: stderr}
-	interrupted := errors.Join(d.run(ctx), os.RemoveAll(base)) // before something is said that may have no reader
+	// The stores go first, because a write to a closed pipe would end the program.
+	interrupted := errors.Join(d.run(ctx), os.RemoveAll(base))
 	r.Series = d.series
 	err = show(o, r, stdout)
 	failures := d.failures()
@@ -117,28 +112,28 @@ func bench(
 }
 
 // show writes a report wherever the flags say.
-func show(o options, r report, stdout io.Writer) (err error) {
+func show(o options, r report.Report, stdout io.Writer) (err error) {
 	if o.json != "" {
-		err = writeJSON(o.json, r, stdout)
+		err = report.WriteJSON(o.json, r, stdout)
 	}
 	if o.markdown != "" {
-		err = errors.Join(err, writeMarkdown(o.markdown, o.section, r, stdout))
+		err = errors.Join(err, report.WriteMarkdown(o.markdown, o.section, r, stdout))
 	}
 	if o.summary != "" {
-		err = errors.Join(err, writeSummary(o.summary, r))
+		err = errors.Join(err, report.WriteSummary(o.summary, r))
 	}
 	if o.chart != "" {
-		err = errors.Join(err, writeChart(o.chart, r))
+		err = errors.Join(err, report.WriteChart(o.chart, r))
 	}
 	if o.json != "-" && o.markdown != "-" {
-		render(stdout, r)
+		report.Render(stdout, r)
 	}
 	return err
 }
 
 // showAgain shows a report of an earlier run.
 func showAgain(o options, stdout io.Writer) error {
-	r, err := readJSON(o.show)
+	r, err := report.ReadJSON(o.show)
 	if err != nil {
 		return fmt.Errorf("-show: %w", err)
 	}

@@ -9,40 +9,16 @@ import (
 	"strings"
 
 	"example.com/raftactor/bench/internal/cloud"
+	"example.com/raftactor/bench/internal/contender"
+	"example.com/raftactor/bench/internal/report"
+	"example.com/raftactor/bench/internal/turn"
+	"example.com/raftactor/bench/internal/workload"
 )
-
-// With -volume or -rtt, bench runs on a model of cloud hardware. The contenders do not know: the
-// driver mounts a new volume on the directory of each replica, and loopback has the delay.
-
-// A modelInfo describes the model on which a report was measured.
-type modelInfo struct {
-	// Assumptions is stored as text, so that -show repeats those of the run.
-	Assumptions string
-	Model       cloud.Model
-	Calibration cloud.Calibration
-}
-
-// heading precedes the tables.
-func (m *modelInfo) heading() string {
-	return fmt.Sprintf("On a model of cloud hardware, with %s volumes and a round trip of %v:",
-		m.Model.Volume.Name, m.Model.RoundTrip)
-}
-
-// note follows the tables.
-func (m *modelInfo) note() string {
-	return strings.TrimSpace(m.Assumptions + " " + m.Calibration.String())
-}
-
-// fitsModel reports whether the replicas of a workload use TCP and the directories of a plan.
-func (w workload) fitsModel() bool {
-	kinds := []kind{inProcess, inProcesses, inSnapshots, inFailover, inGroups}
-	return slices.Contains(kinds, w.kind)
-}
 
 // namesOnModel returns those of the workloads that fit the model.
 func namesOnModel(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return !workloadNamed(name).fitsModel()
+		return !workload.Named(name).FitsModel()
 	})
 }
 
@@ -58,9 +34,9 @@ func (o options) validateModel() error {
 			"with -contenders or -payload", o.volumes(), cloud.VolumesMax)
 	}
 	for _, name := range o.workloads {
-		if !workloadNamed(name).fitsModel() {
+		if !workload.Named(name).FitsModel() {
 			return fmt.Errorf("-workloads has %q in it; with -volume or -rtt, allowed are %s",
-				name, strings.Join(namesOnModel(workloadNames()), ", "))
+				name, strings.Join(namesOnModel(workload.Names()), ", "))
 		}
 	}
 	return nil
@@ -74,7 +50,7 @@ func (o options) volumes() int {
 			kept[turnKeyOf(s.Cell, s.Contender)] = true
 		}
 	}
-	return replicaCount * (1 + len(kept))
+	return contender.ReplicaCount * (1 + len(kept))
 }
 
 // runOnModel runs this program again on the model, and returns its exit code.
@@ -93,7 +69,7 @@ func runOnModel(o options, args []string, stdout, stderr io.Writer) int {
 }
 
 // calibrate describes the model. Without a host, it returns nil.
-func calibrate(host *cloud.Host, progress io.Writer) (*modelInfo, error) {
+func calibrate(host *cloud.Host, progress io.Writer) (*report.ModelInfo, error) {
 	if host == nil {
 		return nil, nil
 	}
@@ -102,7 +78,9 @@ func calibrate(host *cloud.Host, progress io.Writer) (*modelInfo, error) {
 		return nil, err
 	}
 	fmt.Fprintln(progress, calibration)
-	return &modelInfo{host.Model().Assumptions(), host.Model(), calibration}, nil
+	return &report.ModelInfo{
+		Assumptions: host.Model().Assumptions(), Model: host.Model(), Calibration: calibration,
+	}, nil
 }
 
 // mountVolumes gives each replica below dir a new volume. Without a model, it does nothing.
@@ -111,8 +89,8 @@ func (d *driver) mountVolumes(dir string) (unmount func() error, err error) {
 		return func() error { return nil }, nil
 	}
 	var dirs []string
-	for number := uint64(1); number <= replicaCount; number++ {
-		dirs = append(dirs, replicaDir(dir, number))
+	for number := uint64(1); number <= contender.ReplicaCount; number++ {
+		dirs = append(dirs, turn.ReplicaDir(dir, number))
 	}
 	volumes, err := d.host.Mount(dirs...)
 	if err != nil {
@@ -121,12 +99,12 @@ func (d *driver) mountVolumes(dir string) (unmount func() error, err error) {
 	return volumes.Unmount, nil
 }
 
-// runTurnOnVolumes is runTurn, with new volumes if there is a model.
-func (d *driver) runTurnOnVolumes(ctx context.Context, j job) (outcome, error) {
+// runTurnOnVolumes is turn.Run, with new volumes if there is a model.
+func (d *driver) runTurnOnVolumes(ctx context.Context, j workload.Job) (turn.Outcome, error) {
 	unmount, err := d.mountVolumes(j.Dir)
 	if err != nil {
-		return outcome{}, err
+		return turn.Outcome{}, err
 	}
-	o, err := runTurn(ctx, j)
+	o, err := turn.Run(ctx, j)
 	return o, errors.Join(err, unmount())
 }

@@ -9,10 +9,11 @@ import (
 	"testing"
 
 	"example.com/raftactor/bench/internal/cloud"
+	"example.com/raftactor/bench/internal/report"
 )
 
 // measuredOnModel runs bench on the slow volume, and returns its report and the report's file.
-func measuredOnModel(t *testing.T, flags string) (report, string) {
+func measuredOnModel(t *testing.T, flags string) (report.Report, string) {
 	t.Helper()
 	if err := cloud.Check(); err != nil {
 		t.Skip(err)
@@ -22,7 +23,7 @@ func measuredOnModel(t *testing.T, flags string) (report, string) {
 	if code := run(append(args, "-json", file), io.Discard, t.Output()); code != exitOK {
 		t.Fatalf("got the exit code %d, want %d", code, exitOK)
 	}
-	r, err := readJSON(file)
+	r, err := report.ReadJSON(file)
 	if err != nil || len(r.Series) == 0 || r.Model == nil {
 		t.Fatalf("got %+v, %v, want series and a model", r, err)
 	}

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"os"
+
+	"example.com/raftactor/bench/internal/turn"
+	"example.com/raftactor/bench/internal/workload"
 )
 
 // The speed of a shared machine changes by a factor of two within a minute, and a turn spends most
@@ -11,42 +14,18 @@ import (
 // run from the first round to the last, and each turn is one short load on them.
 
 // isSliced reports whether the turns of a cell are slices.
-func (o options) isSliced(c cell) bool {
-	w := workloadNamed(c.Workload)
-	return o.slices && w.rows == nil && w.columns == nil
+func (o options) isSliced(c workload.Cell) bool {
+	return o.slices && workload.Named(c.Workload).About != ""
 }
 
-// A slicer has the replicas that the process of a turn keeps between its slices.
-type slicer struct{ kept *deployment }
-
-// take measures a slice. It starts the replicas before the first one.
-func (s *slicer) take(ctx context.Context, j job) (measurement, error) {
-	w := workloadNamed(j.Cell.Workload)
-	if s.kept != nil {
-		j.FirstWarmUp = 0
-	} else if err := s.start(ctx, j, w.kind); err != nil {
-		return measurement{}, err
-	}
-	return s.kept.busy(ctx, j, w.reads)
-}
-
-func (s *slicer) start(ctx context.Context, j job, k kind) error {
-	c, err := contenderNamed(j.Contender)
-	if err != nil {
-		return err
-	}
-	p, err := newPlan(k, j, os.Stderr)
-	if err != nil {
-		return err
-	}
-	if s.kept, err = deploy(ctx, c, p); err != nil {
-		return err
-	}
-	return s.kept.placeLeader(ctx, c.entry)
+// A sliceRunner is the process that takes the slices of a contender.
+type sliceRunner struct {
+	*turn.Runner
+	unmount func() error // removes its volumes, after Close
 }
 
 // runSlice has the process of a contender take a slice. The first slice starts that process.
-func (d *driver) runSlice(ctx context.Context, j job) (o outcome, err error) {
+func (d *driver) runSlice(ctx context.Context, j workload.Job) (o turn.Outcome, err error) {
 	key := turnKeyOf(j.Cell, j.Contender)
 	if d.runners[key] == nil {
 		if j.Dir, err = os.MkdirTemp(d.base, "slices"); err != nil {
@@ -56,26 +35,26 @@ func (d *driver) runSlice(ctx context.Context, j job) (o outcome, err error) {
 		if err != nil {
 			return o, err
 		}
-		r, err := startRunner()
+		r, err := turn.StartRunner()
 		if err != nil {
 			return o, errors.Join(err, unmount())
 		}
-		r.unmount, d.runners[key] = unmount, r
+		d.runners[key] = &sliceRunner{r, unmount}
 	}
 	j.IsSlice = true
 	r := d.runners[key]
-	if o, err = r.run(ctx, j); o.IsTimeout { // the next slice starts new replicas
-		_ = r.close() // the timeout is the error of this slice
+	if o, err = r.Run(ctx, j); o.IsTimeout { // the next slice starts new replicas
+		_ = r.Close() // the timeout is the error of this slice
 		err = errors.Join(err, r.unmount())
 		delete(d.runners, key)
 	}
-	return r.explain(o, err)
+	return r.Explain(o, err)
 }
 
 // closeRunners ends the processes of all slices.
 func (d *driver) closeRunners() {
 	for _, r := range d.runners {
-		_ = r.close()   // the series have the errors of their slices
+		_ = r.Close()   // the series have the errors of their slices
 		_ = r.unmount() // a volume that stays makes the removal of the base fail
 	}
 }

@@ -16,14 +16,18 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/bench/internal/contender/hashicorp"
+	"example.com/raftactor/bench/internal/contender/ours"
+	"example.com/raftactor/bench/internal/tally"
 	"example.com/raftactor/internal/harness/proxytest"
 	raftremote "example.com/raftactor/remote"
 )
 
-var slowLinkFor = flag.Duration("slowlink", 3*time.Second, "duration of TestSlowLinks for each library")
+var slowLinkFor = flag.Duration("slowlink", 3*time.Second,
+	"duration of TestSlowLinks for each library")
 
-// slowLinks are the members' addresses, and proxies before them. When they are slow, everything that
-// goes to a member shares 10 Mbit/s and a queue of 200 ms.
+// slowLinks are the members' addresses, and proxies before them. When they are slow, everything
+// that goes to a member shares 10 Mbit/s and a queue of 200 ms.
 type slowLinks struct{ listen, addresses []string }
 
 func newSlowLinks(t *testing.T) (l slowLinks, slow func()) {
@@ -50,15 +54,18 @@ func TestSlowLinks(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute")
 	}
-	ours, theirs := commitsOverSlowLinks(t, startOursSlow), commitsOverSlowLinks(t, startHashicorpSlow)
-	t.Logf("commits per second: %.2f with raftactor, %.2f with hashicorp/raft", ours, theirs)
-	if ours < theirs-1/slowLinkFor.Seconds() { // one commit may end just after the time
-		t.Errorf("%.2f commits per second with raftactor, want at least %.2f", ours, theirs)
+	own := commitsOverSlowLinks(t, startOursSlow)
+	theirs := commitsOverSlowLinks(t, startHashicorpSlow)
+	t.Logf("commits per second: %.2f with raftactor, %.2f with hashicorp/raft", own, theirs)
+	if own < theirs-1/slowLinkFor.Seconds() { // one commit may end just after the time
+		t.Errorf("%.2f commits per second with raftactor, want at least %.2f", own, theirs)
 	}
 }
 
 // commitsOverSlowLinks starts a group, which returns how to propose to its leader.
-func commitsOverSlowLinks(t *testing.T, start func(*testing.T, slowLinks) func([]byte) error) float64 {
+func commitsOverSlowLinks(
+	t *testing.T, start func(*testing.T, slowLinks) func([]byte) error,
+) float64 {
 	links, slow := newSlowLinks(t)
 	propose := start(t, links)
 	for propose([]byte("the group works")) != nil {
@@ -93,17 +100,19 @@ func startOursSlow(t *testing.T, l slowLinks) func([]byte) error {
 	var clients []*raft.Client
 	var pids []*actor.PID
 	for i := range l.addresses {
-		system := newSystem()
+		system := ours.NewSystem()
 		remote, err := raftremote.Start(system, raftremote.Config{
-			Listen: l.listen[i], Advertise: l.addresses[i], Insecure: true, Logger: hclog.NewNullLogger(),
+			Listen: l.listen[i], Advertise: l.addresses[i], Insecure: true,
+			Logger: hclog.NewNullLogger(),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		pid, err := raft.Spawn(system.Root, raft.Config{
-			Group: "g", ID: raft.ID(i + 1), Members: members, Store: raft.NewMemoryStore(), Transport: remote.Transport(),
-			Logger: hclog.NewNullLogger(),
-		}, func() raft.Machine { return &ourMachine{} })
+			Group: "g", ID: raft.ID(i + 1), Members: members, Store: raft.NewMemoryStore(),
+			Transport: remote.Transport(),
+			Logger:    hclog.NewNullLogger(),
+		}, func() raft.Machine { return &ours.Machine{} })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -130,7 +139,8 @@ func startOursSlow(t *testing.T, l slowLinks) func([]byte) error {
 func startHashicorpSlow(t *testing.T, l slowLinks) func([]byte) error {
 	var servers []hraft.Server
 	for _, address := range l.addresses {
-		servers = append(servers, hraft.Server{ID: hraft.ServerID(address), Address: hraft.ServerAddress(address)})
+		servers = append(servers,
+			hraft.Server{ID: hraft.ServerID(address), Address: hraft.ServerAddress(address)})
 	}
 	var nodes []*hraft.Raft
 	for i, address := range l.addresses {
@@ -138,17 +148,19 @@ func startHashicorpSlow(t *testing.T, l slowLinks) func([]byte) error {
 		if err != nil {
 			t.Fatal(err)
 		}
-		transport, err := hraft.NewTCPTransport(l.listen[i], advertised, 3, hashicorpRoundTrip, io.Discard)
+		transport, err := hraft.NewTCPTransport(l.listen[i], advertised, 3, hashicorp.RoundTrip,
+			io.Discard)
 		if err != nil {
 			t.Fatal(err)
 		}
 		config, store := hraft.DefaultConfig(), hraft.NewInmemStore()
 		config.LocalID, config.Logger = servers[i].ID, hclog.NewNullLogger()
 		snapshots := hraft.NewInmemSnapshotStore()
-		if err := hraft.BootstrapCluster(config, store, store, snapshots, transport, hraft.Configuration{Servers: servers}); err != nil {
+		if err := hraft.BootstrapCluster(config, store, store, snapshots, transport,
+			hraft.Configuration{Servers: servers}); err != nil {
 			t.Fatal(err)
 		}
-		m := &hashicorpMachine{machine: &machine{}}
+		m := hashicorp.NewMachine(&tally.Machine{}, tally.FormBytes)
 		node, err := hraft.NewRaft(config, m, store, store, snapshots, transport)
 		if err != nil {
 			t.Fatal(err)

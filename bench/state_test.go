@@ -1,35 +1,28 @@
 package main
 
 import (
-	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"example.com/raftactor/bench/internal/contender/kv"
+	"example.com/raftactor/bench/internal/report"
+	"example.com/raftactor/bench/internal/subprocess"
+	"example.com/raftactor/bench/internal/workload"
 )
 
-// measured runs bench with short turns, and returns its series.
-func measured(t *testing.T, flags string) []*series {
-	t.Helper()
-	file := filepath.Join(t.TempDir(), "report.json")
-	args := append(strings.Fields("-rounds 1 -duration 20ms -warmup 0s "+flags), "-json", file)
-	if code := run(append(args, "-dir", t.TempDir()), io.Discard, t.Output()); code != exitOK {
-		t.Fatalf("got the exit code %d, want %d", code, exitOK)
-	}
-	r, err := readJSON(file)
-	if err != nil || len(r.Series) == 0 {
-		t.Fatalf("got %d series and the error %v", len(r.Series), err)
-	}
-	return r.Series
-}
-
 // wantAllRows accepts a row without a figure only if it is optional, or has a reason.
-func wantAllRows(t *testing.T, s *series, optional func(row) bool) {
+func wantAllRows(t *testing.T, s *report.Series, optional func(workload.Row) bool) {
 	t.Helper()
-	for _, r := range workloadNamed(s.Cell.Workload).rows {
-		if r.show(s) == "" && (optional == nil || !optional(r)) {
-			t.Errorf("%s has no %q in %+v", s.Contender, r.title, s.Rounds)
+	for _, r := range workload.Named(s.Cell.Workload).Rows {
+		isKnown := func(m workload.Measurement) bool {
+			_, ok := m.Figures[r.Key]
+			return ok || m.Missing[r.Key] != ""
+		}
+		if !slices.ContainsFunc(s.Rounds, isKnown) && (optional == nil || !optional(r)) {
+			t.Errorf("%s has no %q in %+v", s.Contender, r.Title, s.Rounds)
 		}
 	}
 }
@@ -44,13 +37,14 @@ func TestTheProbeOfALargeStateHasAllRows(t *testing.T) {
 
 func TestEachStoreHasAllRows(t *testing.T) {
 	for _, s := range measured(t, "-workloads kv -keys 100") {
-		if _, err := exec.LookPath("etcd"); err != nil && s.Contender == etcdServer.name {
+		if _, err := exec.LookPath("etcd"); err != nil && s.Contender == kv.Etcd.Name {
 			continue
 		}
 		// A busy machine may finish no request in a short turn, and only Linux shows the usage.
-		wantAllRows(t, s, func(r row) bool {
-			_, _, err := usageOf(os.Getpid())
-			return strings.HasSuffix(r.key, "CPU") || err != nil && strings.HasPrefix(r.title, "memory")
+		wantAllRows(t, s, func(r workload.Row) bool {
+			_, _, err := subprocess.UsageOf(os.Getpid())
+			return strings.HasSuffix(r.Key, "CPU") ||
+				err != nil && strings.HasPrefix(r.Title, "memory")
 		})
 	}
 }
@@ -58,7 +52,9 @@ func TestEachStoreHasAllRows(t *testing.T) {
 func TestAContenderThatIsNotInstalledIsLeftOutWithTheRemedy(t *testing.T) {
 	all := measured(t, "-workloads kv -contenders etcd -etcd ./absent")
 	var page strings.Builder
-	renderMarkdown(&page, report{Series: all})
+	if err := report.WriteMarkdown("-", "", report.Report{Series: all}, &page); err != nil {
+		t.Fatal(err)
+	}
 	const want = "Install Debian's etcd-server"
 	if got := strings.Count(strings.ReplaceAll(page.String(), "\n", " "), want); got != 1 {
 		t.Errorf("got %q %d times, want once, in\n%s", want, got, &page)

@@ -1,11 +1,9 @@
 package main
 
 import (
-	"context"
-	"errors"
-	"fmt"
-
-	"github.com/lni/dragonboat/v4"
+	"example.com/raftactor/bench/internal/lineup"
+	"example.com/raftactor/bench/internal/report"
+	"example.com/raftactor/bench/internal/turn"
 )
 
 // Another library may lose a request under load: dragonboat's follower does so now and then. The
@@ -15,23 +13,16 @@ import (
 // timeoutsMax is the number of timeouts in one turn after which a peer is out of the run.
 const timeoutsMax = 3
 
-func isTimeout(err error) bool {
-	return errors.Is(err, dragonboat.ErrTimeout) || errors.Is(err, context.DeadlineExceeded)
-}
-
-// repeatAfterTimeouts calls takeTurn until it ends without a peer's timeout, or too often with one.
-func (s *series) repeatAfterTimeouts(takeTurn func() (outcome, error)) (o outcome, err error) {
+// repeatAfterTimeouts calls take until it ends without a peer's timeout, or too often with one.
+func repeatAfterTimeouts(
+	s *report.Series, take func() (turn.Outcome, error),
+) (o turn.Outcome, err error) {
 	for range timeoutsMax {
-		if o, err = takeTurn(); !o.IsTimeout || roleOf(s.Contender) != rolePeer {
+		if o, err = take(); !o.IsTimeout || lineup.RoleOf(s.Contender) != lineup.RolePeer {
 			return o, err
 		}
 		s.Timeouts++
 	}
-	s.isExcused = true
+	s.IsExcused = true
 	return o, err
-}
-
-func (s *series) timeoutNote() string {
-	return fmt.Sprintf("%s has timed out in %v. Turns that were repeated with new replicas: %d.",
-		s.Contender, s.Cell, s.Timeouts)
 }

@@ -5,6 +5,12 @@ import (
 	"testing"
 
 	"github.com/lni/dragonboat/v4"
+
+	"example.com/raftactor/bench/internal/contender"
+	"example.com/raftactor/bench/internal/contender/ours"
+	"example.com/raftactor/bench/internal/report"
+	"example.com/raftactor/bench/internal/turn"
+	"example.com/raftactor/bench/internal/workload"
 )
 
 func TestOnlyATimeoutOfAPeerIsRepeatedAndFailsNoRun(t *testing.T) {
@@ -17,30 +23,31 @@ func TestOnlyATimeoutOfAPeerIsRepeatedAndFailsNoRun(t *testing.T) {
 		errs      []error
 		want      result
 	}{
-		"a peer's timeout": {dragonboatFollower.name, []error{timeout, nil}, result{2, 1, 0}},
+		"a peer's timeout": {"dragonboat-tan-follower", []error{timeout, nil}, result{2, 1, 0}},
 		"only timeouts": {
-			dragonboatFollower.name, []error{timeout, timeout, timeout}, result{3, 0, 0},
+			"dragonboat-tan-follower", []error{timeout, timeout, timeout}, result{3, 0, 0},
 		},
-		"a peer's error": {dragonboatFollower.name, []error{errFollows}, result{1, 0, 1}},
-		"an own timeout": {openFollower.name, []error{timeout}, result{1, 0, 1}},
+		"a peer's error": {
+			"dragonboat-tan-follower",
+			[]error{contender.ErrFollows},
+			result{1, 0, 1},
+		},
+		"an own timeout": {ours.Follower.Name, []error{timeout}, result{1, 0, 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, turns := seriesOf(c.contender, 1), 0
-			o, _ := s.repeatAfterTimeouts(func() (outcome, error) {
+			s, turns := &report.Series{
+				Cell:      workload.Cell{Workload: "W1"},
+				Contender: c.contender,
+			}, 0
+			o, _ := repeatAfterTimeouts(s, func() (turn.Outcome, error) {
 				turns++
-				return outcomeOf(measurement{}, c.errs[turns-1]), nil
+				return turn.OutcomeOf(workload.Measurement{}, c.errs[turns-1]), nil
 			})
-			record([]*series{s}, o)
-			d := driver{series: []*series{s}}
+			record([]*report.Series{s}, o)
+			d := driver{series: []*report.Series{s}}
 			if got := (result{turns, len(s.Rounds), len(d.failures())}); got != c.want {
 				t.Errorf("got %+v, want %+v", got, c.want)
 			}
 		})
 	}
-}
-
-func TestARepeatedTurnHasANote(t *testing.T) {
-	s := seriesOf(dragonboatFollower.name, 1, 100)
-	s.Timeouts = 2
-	wantTables(t, []*series{s}, "dragonboat-tan-follower has timed out in W1", "new replicas: 2.")
 }

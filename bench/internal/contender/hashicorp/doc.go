@@ -1,0 +1,3 @@
+// Package hashicorp runs hashicorp/raft, with its store in memory, with raft-wal and with
+// raft-boltdb.
+package hashicorp

@@ -1,0 +1,2 @@
+// Package format writes the numbers and the tables of a report.
+package format

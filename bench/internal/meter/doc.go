@@ -1,0 +1,2 @@
+// Package meter measures and profiles the process that it runs in.
+package meter
