@@ -27,7 +27,7 @@ type Contender struct {
 	// HasGroups reports whether start takes a plan with several groups, for W5.
 	HasGroups bool
 	// Start starts the replicas that run in this process and returns them in
-	// the order of plan.here. It need not wait for an election.
+	// the order of Plan.Here. It need not wait for an election.
 	Start func(Plan) ([]Replica, error)
 	// Connect starts a client in a process without a replica. Nil: this contender has none.
 	Connect func(Plan) (Replica, error)

@@ -10,7 +10,7 @@ type Target interface {
 	// Propose returns when the command is committed and applied on this
 	// replica, which leads. An error says that it may not have been. It may
 	// be called by many goroutines at once. The command belongs to the caller
-	// again when propose returns, unless it returned an error.
+	// again when Propose returns, unless it returned an error.
 	Propose(ctx context.Context, command []byte) error
 	// Read is a linearizable read of the tally on this replica, which leads;
 	// ErrNoReads if the library has none that can be compared.

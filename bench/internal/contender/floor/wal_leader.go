@@ -22,7 +22,7 @@ type walLeader struct {
 	peers []string
 	done  chan struct{}
 
-	conns  []net.Conn // from lead on
+	conns  []net.Conn // from Lead on
 	frames []chan []byte
 	acks   chan uint64 // places that a follower has; room for all that is under way
 	failed chan error
