@@ -1,7 +1,6 @@
 package raftctl
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -21,6 +19,8 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/platform/parallel"
+	"example.com/raftactor/internal/raftctl/dial"
+	"example.com/raftactor/internal/raftctl/print"
 )
 
 var groupCount = flag.Int("groups", 3, "number of groups in the tests of --all")
@@ -116,7 +116,7 @@ func TestAllGroupsAreBackedUpRestoredAndRecovered(t *testing.T) {
 		hosts := startTenantHosts(t,
 			func(_ int, o *raftactor.Options) { o.Dir, o.Insecure = t.TempDir(), true })
 		all := []string{"--all", "--insecure", "--timeout", "1m", "--at", hosts[0].options.Address}
-		groups := count(*groupCount, "group")
+		groups := print.Count(*groupCount, "group")
 		timed(t, exitOK, "groups work, and may lose 1 member.",
 			append([]string{"status", "--wait"}, all...)...)
 		backups := filepath.Join(t.TempDir(), "backups")
@@ -222,7 +222,7 @@ func TestAProcessIsDrainedAndRemovedWithAMembersCertificateOnly(t *testing.T) {
 
 		hosts[2].stop()
 		hosts[0].expectTotals(0, 7)
-		timed(t, exitOK, "is removed from "+count(*groupCount, "group"),
+		timed(t, exitOK, "is removed from "+print.Count(*groupCount, "group"),
 			as("db1", "process", "remove", last)...)
 		timed(t, exitFailed, "no group has a member at", as("db1", "process", "remove", last)...)
 
@@ -325,15 +325,15 @@ func TestASilentProcessIsAskedOnce(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer silent.Close()
-	c := connection{
-		newSystem:   newSystem,
+	c := dial.Connection{
+		NewSystem:   newSystem,
 		At:          []string{silent.Addr().String()},
-		credentials: credentials{Insecure: true},
+		Credentials: dial.Credentials{Insecure: true},
 		Timeout:     200 * time.Millisecond,
 	}
-	must(t, c.connect(func(p *processes) error {
-		_, first := p.list(c.At[0])
-		if _, err := p.statuses("a", c.At); first == nil || !errors.Is(err, first) {
+	must(t, c.Connect(func(p *dial.Processes) error {
+		_, first := p.List(c.At[0])
+		if _, err := p.Statuses("a", c.At); first == nil || !errors.Is(err, first) {
 			t.Errorf("got %v, want the error of the listing, %v", err, first)
 		}
 		return nil
@@ -358,20 +358,4 @@ func TestGroupAndAllExcludeEachOther(t *testing.T) {
 	timed(t, exitUsage, "can't be used together", "status", "--all", "--group", "a",
 		"--at", "db1:1", "--insecure")
 	timed(t, exitUsage, "can't be used together", "recover", "dir", "--all", "--group", "a")
-}
-
-func TestProgressIsReportedOncePerPauseAndAtTheEnd(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var notes bytes.Buffer
-		step := (&printer{notes: &notes}).progress("asking", 4)
-		step()
-		time.Sleep(progressPause)
-		step()
-		step()
-		step()
-		want := "raftctl: asking: 2 of 4 groups\nraftctl: asking: 4 of 4 groups\n"
-		if notes.String() != want {
-			t.Errorf("got %q, want %q", &notes, want)
-		}
-	})
 }

@@ -12,6 +12,13 @@ import (
 	"example.com/raftactor/internal/harness/simtest"
 )
 
+// These names are part of the format of a directory of backups.
+const (
+	contentsName     = "00-contents.json"
+	incompleteInfix  = ".incomplete-"
+	backupTimeLayout = "2006-01-02T150405Z"
+)
+
 func TestTheLastBackupOfAReplacedGroupStays(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		dir := t.TempDir()

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -187,7 +188,7 @@ func TestABackupHasAllPartitionsOrNone(t *testing.T) {
 		openFilled(t, first, p)
 		dir := backUpAt(t, p, exitFailed, `group "`+second+`": no process has it open`)
 		left := namesIn(t, filepath.Dir(dir))
-		if len(left) != 1 || !isIncomplete(left[0]) {
+		if len(left) != 1 || !strings.Contains(left[0], incompleteInfix) {
 			t.Fatalf("got %v, want an incomplete backup", left)
 		}
 		timed(t, exitFailed, second, "verify", "--allow-missing",

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -168,20 +167,6 @@ func TestCommandsInTheGuide(t *testing.T) {
 			run(command)
 		}
 	})
-}
-
-func TestIncompleteBackupNeverHasItsName(t *testing.T) {
-	dir := t.TempDir()
-	name := filepath.Join(dir, "backup")
-	err := createFile(t.Context(), name, func(context.Context, io.Writer) error {
-		if _, err := os.Stat(name); err == nil {
-			t.Error("a kill would leave an incomplete backup under its name")
-		}
-		return context.Canceled
-	})
-	if files, _ := os.ReadDir(dir); err == nil || len(files) > 0 {
-		t.Errorf("got %v and %v, want an error and no files", err, files)
-	}
 }
 
 // A stuck state blocks its snapshot until the channel is closed.

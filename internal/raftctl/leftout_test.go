@@ -15,6 +15,13 @@ import (
 	"example.com/raftactor/persist"
 )
 
+// A recovery's plan gives these reasons for a group that it skips.
+const (
+	deletedGroup = "skipped: the group was deleted"
+	leftGroup    = "skipped: the member has left; if the group is lost, too, restore a backup " +
+		"with the --id of the process"
+)
+
 // addEmptyMember adds a member without entries, or with only that of the founders, to a store.
 func addEmptyMember(t *testing.T, dir, group string, id node.ID, isFounder bool) {
 	t.Helper()

@@ -1,6 +1,8 @@
 package raftctl
 
-import "testing"
+import (
+	"testing"
+)
 
 func TestEachMemberOfARecoveredGroupStreamsFromTheStart(t *testing.T) {
 	simulate(t, func(t *testing.T) {

@@ -89,4 +89,4 @@ func valueFacts(subject string, v *kong.Value) []string {
 	return facts
 }
 
-func newParser(c *commands) *kong.Kong { return kong.Must(c, kong.Bind(SystemFactory(newSystem))) }
+func newParser(c *commands) *kong.Kong { return kong.Must(c, kong.Bind(newSystem)) }

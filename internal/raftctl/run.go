@@ -2,73 +2,88 @@ package raftctl
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"runtime/debug"
-	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
+	"github.com/asynkron/protoactor-go/actor"
 	"github.com/willabides/kongplete"
 
 	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/internal/platform/printable"
+	"example.com/raftactor/internal/raftctl/backup"
+	"example.com/raftactor/internal/raftctl/certs"
+	"example.com/raftactor/internal/raftctl/cmdline"
+	"example.com/raftactor/internal/raftctl/dial"
+	"example.com/raftactor/internal/raftctl/grains"
+	"example.com/raftactor/internal/raftctl/groups"
+	"example.com/raftactor/internal/raftctl/inspect"
+	"example.com/raftactor/internal/raftctl/offline"
+	"example.com/raftactor/internal/raftctl/print"
+	"example.com/raftactor/internal/raftctl/status"
 )
 
-// commands are the commands of raftctl. The Run method of a command gets the [printer] for its
-// output. An error is printed, and ends the process with exitFailed.
+// commands are the commands of raftctl. The Run method of a command gets the [print.Printer] for
+// its output. An error is printed, and ends the process with exitFailed.
 type commands struct {
 	Version kong.VersionFlag `help:"Show the version."`
 
 	WAL struct {
-		Ls     listCommand   `cmd:"" help:"List the segments, the members and the snapshots."`
-		Dump   dumpCommand   `cmd:"" help:"List every record of the log."`
-		Verify verifyCommand `cmd:"" help:"Read everything, and report corruption."`
-		Repair repairCommand `cmd:"" help:"Move corrupted files aside, so that the store opens."`
+		Ls     offline.List   `cmd:"" help:"List the segments, the members and the snapshots."`
+		Dump   offline.Dump   `cmd:"" help:"List every record of the log."`
+		Verify offline.Verify `cmd:"" help:"Read everything, and report corruption."`
+		Repair offline.Repair `cmd:"" help:"Move corrupted files aside, so that the store opens."`
 
-		SetAside setAsideCommand `cmd:"" help:"Move all files aside, so that the store is empty."`
-		Clean    cleanCommand    `cmd:"" help:"Delete the former files, such as old-1."`
+		SetAside offline.SetAside `cmd:"" help:"Move all files aside, so that the store is empty."`
+		Clean    offline.Clean    `cmd:"" help:"Delete the former files, such as old-1."`
 	} `cmd:"" name:"wal" help:"Inspect or repair the directory of a store."`
-	Status  statusCommand `cmd:"" help:"Show whether a running group works, and its members."`
+	Status  status.Show `cmd:"" help:"Show whether a running group works, and its members."`
 	Members struct {
-		List    membersCommand `cmd:"" help:"List the members."`
-		Add     addCommand     `cmd:"" help:"Add a member as a learner."`
-		Promote promoteCommand `cmd:"" help:"Promote a learner when it has caught up."`
-		Remove  removeCommand  `cmd:"" help:"Remove a member."`
+		List    status.Members       `cmd:"" help:"List the members."`
+		Add     groups.AddMember     `cmd:"" help:"Add a member as a learner."`
+		Promote groups.PromoteMember `cmd:"" help:"Promote a learner when it has caught up."`
+		Remove  groups.RemoveMember  `cmd:"" help:"Remove a member."`
 	} `cmd:"" help:"Change the members of a running group."`
 	Groups struct {
-		List   listGroupsCommand   `cmd:"" help:"List the groups of running processes."`
-		Stored storedGroupsCommand `cmd:"" help:"List the groups in a directory."`
-		Delete deleteCommand       `cmd:"" help:"Delete a group with its data."`
+		List   groups.List          `cmd:"" help:"List the groups of running processes."`
+		Stored offline.StoredGroups `cmd:"" help:"List the groups in a directory."`
+		Delete groups.Delete        `cmd:"" help:"Delete a group with its data."`
 	} `cmd:"" help:"List groups, or delete one."`
 	Process struct {
-		Drain  drainCommand         `cmd:"" help:"Transfer all its leaderships to other processes."`
-		Resume resumeCommand        `cmd:"" help:"Let it lead again after a drain."`
-		Remove removeProcessCommand `cmd:"" help:"Remove its members from all groups."`
+		Drain  groups.Drain  `cmd:"" help:"Transfer all its leaderships to other processes."`
+		Resume groups.Resume `cmd:"" help:"Let it lead again after a drain."`
+
+		Remove groups.RemoveProcess `cmd:"" help:"Remove its members from all groups."`
 	} `cmd:"" help:"Operate on all groups of a process."`
 	Grains struct {
-		List     listGrainsCommand   `cmd:"" help:"List the grains of a kind."`
-		Broken   brokenGrainsCommand `cmd:"" help:"List the grains that hang or fail to start."`
-		Show     showGrainCommand    `cmd:"" help:"Show a grain's state, reminders and messages."`
-		Restart  grainCommand        `cmd:"" help:"Start a hanging grain again from its state."`
-		Delete   grainCommand        `cmd:"" help:"Delete a grain's state and reminders."`
-		Messages listMessagesCommand `cmd:"" help:"List the messages that wait or fail."`
-		Retry    messageCommand      `cmd:"" help:"Run a failing or hanging message again now."`
-		Skip     messageCommand      `cmd:"" help:"Drop a message, or one tick of a reminder."`
-		Drop     messageCommand      `cmd:"" help:"Drop a message, or a reminder with all ticks."`
-	} `cmd:"" help:"Inspect or repair durable grains."`
-	Transfer transferCommand `cmd:"" help:"Transfer the leadership to a member."`
-	Snapshot snapshotCommand `cmd:"" help:"Make a member take a snapshot now."`
-	Backup   backupCommand   `cmd:"" help:"Copy the state of a running group to a file."`
-	Events   eventsCommand   `cmd:"" help:"Show the latest events of all members."`
-	Show     showCommand     `cmd:"" help:"Print the state of a value as JSON."`
-	Log      logCommand      `cmd:"" help:"Print the commands of a group, with their results."`
-	Recover  recoverCommand  `cmd:"" help:"Bootstrap a group again after the loss of a quorum."`
-	Restore  restoreCommand  `cmd:"" help:"Bootstrap a group from a backup."`
-	Certs    certsCommand    `cmd:"" help:"Create or renew certificates, and their CA."`
+		List   grains.List   `cmd:"" help:"List the grains of a kind."`
+		Broken grains.Broken `cmd:"" help:"List the grains that hang or fail to start."`
+		Show   grains.Show   `cmd:"" help:"Show a grain's state, reminders and messages."`
 
-	Verify verifyBackupCommand `cmd:"" help:"Read a backup, and report corruption."`
+		Restart grains.ChangeGrain `cmd:"" help:"Start a hanging grain again from its state."`
+		Delete  grains.ChangeGrain `cmd:"" help:"Delete a grain's state and reminders."`
+
+		Messages grains.Messages `cmd:"" help:"List the messages that wait or fail."`
+
+		Retry grains.ChangeMessage `cmd:"" help:"Run a failing or hanging message again now."`
+		Skip  grains.ChangeMessage `cmd:"" help:"Drop a message, or one tick of a reminder."`
+		Drop  grains.ChangeMessage `cmd:"" help:"Drop a message, or a reminder with all ticks."`
+	} `cmd:"" help:"Inspect or repair durable grains."`
+	Transfer groups.Transfer `cmd:"" help:"Transfer the leadership to a member."`
+	Snapshot groups.Snapshot `cmd:"" help:"Make a member take a snapshot now."`
+	Backup   backup.Create   `cmd:"" help:"Copy the state of a running group to a file."`
+	Events   status.Events   `cmd:"" help:"Show the latest events of all members."`
+	Show     inspect.Show    `cmd:"" help:"Print the state of a value as JSON."`
+	Log      inspect.Log     `cmd:"" help:"Print the commands of a group, with their results."`
+	Recover  offline.Recover `cmd:"" help:"Bootstrap a group again after the loss of a quorum."`
+	Restore  backup.Restore  `cmd:"" help:"Bootstrap a group from a backup."`
+	Certs    certs.Create    `cmd:"" help:"Create or renew certificates, and their CA."`
+
+	Verify backup.Verify `cmd:"" help:"Read a backup, and report corruption."`
 
 	Completion kongplete.InstallCompletions `cmd:"" help:"Show how to complete arguments."`
 }
@@ -84,17 +99,16 @@ const description = `raftctl is for operators of raftactor.
 
 Exit code: 0 success, 1 failure or corruption, 2 wrong usage.`
 
-// errReported ends a command whose output already has the reason.
-var errReported = errors.New("reported")
-
 // Run runs a command line, and returns the exit code. A command that connects to processes calls
 // newSystem for its actor system.
 func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 	isHelp := false
 	parser := kong.Must(&commands{}, kong.Name("raftctl"), kong.Description(description),
-		kong.Vars{"version": version()}, kong.Bind(newSystem), kong.Help(printHelp),
+		kong.Vars{"version": version()}, kong.Help(printHelp),
+		kong.Bind((func() *actor.ActorSystem)(newSystem)),
+		kong.BindTo(context.Background(), (*context.Context)(nil)),
 		kong.Writers(stdout, stderr), kong.Exit(func(int) { isHelp = true }))
-	readVariablesAsMembersDo(parser)
+	cmdline.ReadVariablesAsMembersDo(parser)
 	kongplete.Complete(parser)
 	command, err := parser.Parse(withLongFlags(args))
 	if isHelp {
@@ -105,16 +119,16 @@ func Run(newSystem SystemFactory, args []string, stdout, stderr io.Writer) int {
 		explainUsage(stderr, wrong)
 		return exitUsage
 	}
-	out := &printer{w: stdout, notes: stderr}
+	out := &print.Printer{Out: stdout, Notes: stderr}
 	err = command.Run(out)
-	if failed := out.flush(); failed != nil {
+	if failed := out.Flush(); failed != nil {
 		err = fmt.Errorf("writing the output: %w", failed)
 	}
-	if err != nil && !errors.Is(err, errReported) {
-		out.note("%v", err)
+	if err != nil && !errors.Is(err, print.ErrReported) {
+		out.Note("%v", err)
 	}
 	switch {
-	case errors.Is(err, errMissingGroup):
+	case errors.Is(err, dial.ErrMissingGroup):
 		return exitUsage
 	case err != nil:
 		return exitFailed
@@ -149,13 +163,6 @@ func explainUsage(w io.Writer, wrong *kong.ParseError) {
 	default:
 		fmt.Fprintf(w, "raftctl: %s; see %s --help\n", reason, command.FullPath())
 	}
-}
-
-// hasFlag reports whether the command line sets a flag, and not its default or a variable.
-func hasFlag(line *kong.Context, name string) bool {
-	return slices.ContainsFunc(line.Path, func(p *kong.Path) bool {
-		return p.Flag != nil && p.Flag.Name == name
-	})
 }
 
 // version returns the release, and the versions of the module and of Go.

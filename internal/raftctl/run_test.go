@@ -17,6 +17,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/observe/raftstatus"
+	"example.com/raftactor/internal/raftctl/print"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -222,7 +223,7 @@ func TestStoresBelowADirectoryAreNamed(t *testing.T) {
 	if runtime.GOOS != "windows" {
 		dir += "*"
 	}
-	for i := range storesMax + 2 {
+	for i := range 7 { // an error names at most five
 		must(t, os.MkdirAll(filepath.Join(dir, fmt.Sprint(i)), 0o700))
 		if i == 0 {
 			continue // no store
@@ -328,7 +329,7 @@ func TestDumpShowsCommandsOnRequest(t *testing.T) {
 	if _, out, _ := ctl("wal", "dump", dir, "-commands"); !strings.Contains(out, `{"Name":"Zoë"}`) {
 		t.Errorf("no command in\n%s", out)
 	}
-	if got, want := readable([]byte("\x1b[2J")), `"\x1b[2J"`; got != want {
+	if got, want := print.Readable([]byte("\x1b[2J")), `"\x1b[2J"`; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -6,13 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -219,25 +217,6 @@ func TestShowAndLogNeedTheRightsOfABackup(t *testing.T) {
 			if code != exitFailed || out != "" || !strings.Contains(notes, "a member's certificate") {
 				t.Errorf("%s: got code %d and\n%s%s", command, code, out, notes)
 			}
-		}
-	})
-}
-
-func TestTheMeterShowsSlowStepsAndErasesItself(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var terminal strings.Builder
-		if newMeter(&terminal, "quick").stop(); terminal.Len() > 0 {
-			t.Errorf("got %q for a quick step", terminal.String())
-		}
-		r := newMeter(&terminal, "slow").count(bytes.NewReader(make([]byte, 3e6)), 3e6)
-		_, err := io.CopyN(io.Discard, r, 2e6)
-		must(t, err)
-		time.Sleep(meterPause * 3 / 2)
-		_, err = io.Copy(io.Discard, r)
-		must(t, err)
-		const line = "raftctl: slow: 2 of 3 MB"
-		if want := "\r" + line + "\r" + strings.Repeat(" ", len(line)) + "\r"; terminal.String() != want {
-			t.Errorf("got %q, want %q", terminal.String(), want)
 		}
 	})
 }

@@ -13,6 +13,8 @@ import (
 	"example.com/raftactor/admin"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/raftctl/cmdline"
+	"example.com/raftactor/internal/raftctl/dial"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/remote/certs"
 )
@@ -212,7 +214,7 @@ func TestMembersAndRaftctlReadTheSameVariables(t *testing.T) {
 	var all commands
 	_, err = newParser(&all).Parse(strings.Fields("status --at db1:1 --group g"))
 	must(t, err)
-	c := all.Status.tls()
+	c := all.Status.TLSSettings()
 	for _, got := range [][]string{
 		{o.TLSCert, o.TLSKey, o.TLSCA, o.TLSMembers, o.TLSClients, o.TLSCluster},
 		{c.Cert, c.Key, c.CA, c.Members, c.Clients, c.Cluster},
@@ -254,14 +256,14 @@ func TestRaftctlIgnoresWhatMembersIgnoreInAVariable(t *testing.T) {
 			must(t, err)
 			var all commands
 			parser := newParser(&all)
-			readVariablesAsMembersDo(parser)
+			cmdline.ReadVariablesAsMembersDo(parser)
 			_, err = parser.Parse([]string{"status", "--group", "g"})
 			must(t, err)
-			want := credentials{
+			want := dial.Credentials{
 				TLS: o.TLS, TLSCert: o.TLSCert, TLSKey: o.TLSKey, TLSCA: o.TLSCA,
 				TLSMembers: o.TLSMembers, TLSClients: o.TLSClients, TLSCluster: o.TLSCluster,
 			}
-			if got := all.Status.credentials; got != want {
+			if got := all.Status.Credentials; got != want {
 				t.Errorf("got %#v, want %#v", got, want)
 			}
 			if got := strings.Join(all.Status.At, " "); got != "db1:1 db2:1" {

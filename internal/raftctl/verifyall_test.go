@@ -140,8 +140,10 @@ func TestBackupsAreComparedWithTheirList(t *testing.T) {
 			"use a newer raftctl", "ann bob eve",
 		},
 		"killed": {func(c backupCopy) {
-			first := newContents([]surveyed{{name: "ann"}, {name: "bob"}, {name: "eve"}})
-			must(c.T, first.write(c.dir))
+			c.write(contentsName, []byte(`{"version":1,"groups":[
+				{"group":"ann","file":"ann.backup"},
+				{"group":"bob","file":"bob.backup"},
+				{"group":"eve","file":"eve.backup"}]}`))
 			c.remove("eve.backup")
 		}, `group "eve": its backup has failed, or was interrupted`, "ann bob"},
 		"no list, and two of a group": {func(c backupCopy) {

@@ -9,6 +9,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/raftctl/dial"
 )
 
 // openIn opens groups in a process, whose members fail at the item "poison".
@@ -224,7 +225,7 @@ func TestWaitOutlastsALostConnection(t *testing.T) {
 			openIn(t, p, "a")
 		}
 		later(t, func() {
-			time.Sleep(waitPause / 2)
+			time.Sleep(dial.WaitPause / 2)
 			all[0].Silence()
 			time.Sleep(3 * time.Second)
 			all[0].Heal()

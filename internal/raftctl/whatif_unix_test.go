@@ -2,7 +2,9 @@
 
 package raftctl
 
-import "syscall"
+import (
+	"syscall"
+)
 
 // breakDisks makes all writes to files fail in this process.
 func breakDisks(d *drill) {

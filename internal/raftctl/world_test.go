@@ -1,7 +1,9 @@
 package raftctl
 
 import (
+	"context"
 	"os"
+	"os/signal"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -14,7 +16,7 @@ import (
 // segmentBytes keeps the stores small. Filling a file of the default size takes most of a test.
 const segmentBytes = 256 << 10
 
-// newSystem returns the actor systems of members and commands.
+// NewSystem returns the actor systems of members and commands.
 var newSystem = func() *actor.ActorSystem {
 	system := NewSystem()
 	persystem.EdgesOf(system).SegmentBytes = segmentBytes
@@ -22,12 +24,13 @@ var newSystem = func() *actor.ActorSystem {
 }
 
 func TestMain(m *testing.M) {
-	_, stop := untilSignal() // the first use starts goroutines, which must belong to no simulation
+	// The first use of signals starts goroutines, which must belong to no simulation.
+	_, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	stop()
 	os.Exit(m.Run())
 }
 
-// simulate runs a test in fake time. Until it ends, newSystem and with it all commands are on the
+// simulate runs a test in fake time. Until it ends, NewSystem and with it all commands are on the
 // simulated network, so the test cannot be parallel.
 func simulate(t *testing.T, test func(*testing.T)) {
 	t.Helper()
@@ -44,7 +47,7 @@ func simulateAs(t *testing.T, name string, test func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { simulate(t, test) })
 }
 
-// freeAddress returns an address at which any system of newSystem can listen.
+// freeAddress returns an address at which any system of NewSystem can listen.
 func freeAddress(t *testing.T) string {
 	if w := simtest.Of(t); w != nil {
 		return w.Address()
