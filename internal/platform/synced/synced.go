@@ -3,7 +3,7 @@
 // Each function returns after it has synced the file and its directory. Unlike a store, these files
 // may be on any file system, such as a network share with backups. A sync that the file system does
 // not support is therefore not an error. A simulated disk cuts the power only for its store, so
-// other files on it get no sync.
+// other files on it get no sync. [Replace] is stricter: its comment has the differences.
 package synced
 
 import (

@@ -196,20 +196,26 @@ func createFile(
 	if err := checkNew(); err != nil {
 		return err
 	}
-	file, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*.tmp")
-	if err != nil {
+	verify := func(temporary string) error {
+		if err := checkNew(); err != nil {
+			return err
+		}
+		written, err := persist.OpenBackup(temporary)
+		if err == nil {
+			written.Close()
+		}
+		return err
+	}
+	options := synced.Options{TempPattern: filepath.Base(name) + ".*.tmp", Check: verify}
+	isCreated := false
+	err := synced.Replace(name, options, func(w io.Writer) error {
+		isCreated = true
+		return write(ctx, w)
+	})
+	if !isCreated {
 		return explainMissingParent(name, err)
 	}
-	defer os.Remove(file.Name())
-	if err := errors.Join(write(ctx, file), file.Sync(), file.Close(), checkNew()); err != nil {
-		return err
-	}
-	written, err := persist.OpenBackup(file.Name())
-	if err != nil {
-		return err
-	}
-	written.Close()
-	return synced.Rename(file.Name(), name)
+	return err
 }
 
 // explainMissingParent returns a clearer error if the directory of name does not exist. The

@@ -103,15 +103,10 @@ func (c *contents) write(dir string) error {
 		return err
 	}
 	name := filepath.Join(dir, contentsName)
-	file, err := os.OpenFile(name+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
+	return synced.Replace(name, synced.Options{}, func(w io.Writer) error {
+		_, err := w.Write(append(text, '\n'))
 		return err
-	}
-	_, err = file.Write(append(text, '\n'))
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	return synced.Rename(file.Name(), name)
+	})
 }
 
 // readContents returns the list in a directory, or nil if there is none.

@@ -3,12 +3,14 @@ package rescue
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"example.com/raftactor/internal/platform/osfile"
+	"example.com/raftactor/internal/platform/synced"
 	"example.com/raftactor/persist"
 )
 
@@ -60,19 +62,10 @@ func prepareRepetition(dir string, groups []string) error {
 // markUnfinished writes the marker, durably and atomically.
 func markUnfinished(dir string, groups []string) error {
 	marker := filepath.Join(dir, unfinishedFile)
-	file, err := os.OpenFile(marker+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
+	return synced.Replace(marker, synced.Options{RequireDirSync: true}, func(w io.Writer) error {
+		_, err := fmt.Fprintln(w, strings.Join(groups, "\n"))
 		return err
-	}
-	defer os.Remove(file.Name())
-	_, err = fmt.Fprintln(file, strings.Join(groups, "\n"))
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	if err := osfile.Rename(file.Name(), marker); err != nil {
-		return err
-	}
-	return osfile.SyncDir(dir)
+	})
 }
 
 // markFinished removes the marker durably.

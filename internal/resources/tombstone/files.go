@@ -214,18 +214,15 @@ func replace(name string, text []byte) error {
 	case !errors.Is(err, fs.ErrExist):
 		return err
 	}
-	file, err := os.CreateTemp(subdir, temporaryPrefix)
+	options := synced.Options{TempPattern: temporaryPrefix, RequireDirSync: true}
+	err := synced.Replace(name, options, func(w io.Writer) error {
+		_, err := w.Write(text)
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	_, err = file.Write(text)
-	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
-		err = osfile.Rename(file.Name(), name)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
-	}
-	return errors.Join(osfile.SyncDir(subdir), osfile.SyncDir(filepath.Dir(subdir)))
+	return osfile.SyncDir(filepath.Dir(subdir))
 }
 
 // checkSimulatedDisk returns the error that a simulated disk injects for writing a new file.
