@@ -16,7 +16,10 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"example.com/raftactor/admin"
+	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/durable/memlimit"
+	"example.com/raftactor/cluster/internal/lease"
+	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -44,7 +47,7 @@ type estate struct {
 
 	mu sync.Mutex // guards the nodes of the machines, and the fields below
 	// watched is the shard that must not have two owners.
-	watched shardID
+	watched roster.ShardID
 	// isSplit: two foundings may be unable to reach each other.
 	isSplit bool
 }
@@ -103,16 +106,16 @@ func (e *estate) newMachine(p *simtest.Process) *machine {
 func (e *estate) watchGrain(identity string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.watched = shardID{"k", shardOf(identity)}
+	e.watched = roster.ShardID{Kind: "k", Index: roster.ShardOf(identity)}
 }
 
 // watch looks at the shard of one grain, in all processes.
 func (e *estate) watch(ctx context.Context) {
-	for wait(ctx, 20*time.Millisecond, nil) {
+	for clock.Wait(ctx, 20*time.Millisecond, nil) {
 		e.mu.Lock()
 		var owners []string
 		for _, m := range e.machines {
-			if m.node != nil && !e.isSplit && m.node.serves(e.watched) {
+			if m.node != nil && !e.isSplit && m.node.provider.activator.Serves(e.watched) {
 				owners = append(owners, m.Address)
 			}
 		}
@@ -122,13 +125,6 @@ func (e *estate) watch(ctx context.Context) {
 			return
 		}
 	}
-}
-
-func (n *node) serves(id shardID) bool {
-	h := n.provider.host
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.lease.isValid() && h.shards[id] != nil && !h.shards[id].isSealed
 }
 
 func (e *estate) setSplit(isSplit bool) {
@@ -308,9 +304,9 @@ func (e *estate) awaitHealth() {
 	}
 }
 
-func (e *estate) leases() (leases []*lease) {
+func (e *estate) leases() (leases []*lease.Lease) {
 	for _, n := range e.running() {
-		leases = append(leases, n.provider.host.newestLease())
+		leases = append(leases, n.provider.activator.NewestLease())
 	}
 	return leases
 }
@@ -324,9 +320,9 @@ func (e *estate) keepsLeases(change func()) {
 	e.expectValid(leases)
 }
 
-func (e *estate) expectValid(leases []*lease) {
+func (e *estate) expectValid(leases []*lease.Lease) {
 	e.Helper()
-	if slices.ContainsFunc(leases, func(l *lease) bool { return !l.isValid() }) {
+	if slices.ContainsFunc(leases, func(l *lease.Lease) bool { return !l.IsValid() }) {
 		e.Error("a process has lost its lease")
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/hosting"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -64,9 +66,13 @@ func TestAGrainThatFailsToStartPausesAndNamesTheCause(t *testing.T) {
 		}, down},
 		"in a message to itself": {false, func(ctx actor.Context) {
 			ctx.Send(ctx.Self(), func() { ctx.Stop(ctx.Self()) })
-		}, stoppedInStart},
-		"a stop":        {false, func(ctx actor.Context) { ctx.Stop(ctx.Self()) }, stoppedInStart},
-		"a poison pill": {false, func(ctx actor.Context) { ctx.Poison(ctx.Self()) }, stoppedInStart},
+		}, hosting.StoppedInStart},
+		"a stop": {
+			false, func(ctx actor.Context) { ctx.Stop(ctx.Self()) }, hosting.StoppedInStart,
+		},
+		"a poison pill": {
+			false, func(ctx actor.Context) { ctx.Poison(ctx.Self()) }, hosting.StoppedInStart,
+		},
 	} {
 		for _, isSingleton := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ",singleton=", isSingleton), func(t *testing.T) {
@@ -83,7 +89,7 @@ func TestAGrainThatFailsToStartPausesAndNamesTheCause(t *testing.T) {
 					}
 					// The supervisor starts each activation 11 times.
 					starts := db.starts.Load()
-					if starts > 6*11 || c.cause == stoppedInStart && starts > 6 {
+					if starts > 6*11 || c.cause == hosting.StoppedInStart && starts > 6 {
 						t.Errorf("the grain has started %d times", starts)
 					}
 					n.awaitProblem(t, `the grain "ann" of kind "k" fails to start: "`+c.cause)
@@ -126,14 +132,14 @@ func TestRequestsKeepTheirOrderThroughAFailedStart(t *testing.T) {
 func TestAGrainThatOthersStopDoesNotPause(t *testing.T) {
 	simtest.Run(t, func(t *testing.T, _ *simtest.World) {
 		n := startAll(t, founders(t, 1, 0), newKind(nil))[0]
-		began := now()
+		began := clock.Now()
 		for range 10 {
 			if err := n.ActorSystem.Root.StopFuture(n.Get("g", "k")).Wait(); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Millisecond)
 		}
-		if took := now() - began; took >= startPauseMin || n.hasProblem("fails") {
+		if took := clock.Now() - began; took >= hosting.StartPauseMin || n.hasProblem("fails") {
 			t.Errorf("ten activations have taken %v, with %+v", took, n.provider.Status(t.Context()))
 		}
 	})
@@ -153,7 +159,7 @@ func TestASingletonThatStopsWhenItIsIdleDoesNotFail(t *testing.T) {
 		})))[0]
 		for range 20 {
 			time.Sleep(time.Second)
-			if n.hasProblem(stoppedInStart) {
+			if n.hasProblem(hosting.StoppedInStart) {
 				t.Fatal(n.provider.Status(t.Context()).Problems)
 			}
 		}

@@ -80,7 +80,7 @@ func (m *meter) collect(ctx context.Context, o metric.Observer) error {
 	p := m.provider
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	checkup := p.host.check()
+	checkup := p.activator.Check()
 	status := p.status(ctx, checkup)
 	observe := func(gauge metric.Int64Observable, value int, more ...attribute.KeyValue) {
 		o.ObserveInt64(gauge, int64(value), metric.WithAttributes(append(more, m.name)...))
@@ -104,17 +104,17 @@ func (m *meter) collect(ctx context.Context, o metric.Observer) error {
 		return nil
 	}
 	held := 0
-	if p.host.newestLease().isValid() {
+	if p.activator.NewestLease().IsValid() {
 		held = 1
 	}
-	shards, _ := p.host.countShards()
+	shards, _ := p.activator.CountShards()
 	observe(m.leaseHeld, held)
 	observe(m.shards, shards)
 	for _, name := range p.cluster.GetClusterKinds() {
 		kind := attribute.String("kind", name)
 		observe(m.grains, int(p.cluster.GetClusterKind(name).Count()), kind)
-		observe(m.grainsStuck, checkup.stuck[name].grains, kind)
-		observe(m.grainsFailing, checkup.failing[name].grains, kind)
+		observe(m.grainsStuck, checkup.Stuck[name].Grains, kind)
+		observe(m.grainsFailing, checkup.Failing[name].Grains, kind)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/raftactor/cluster/internal/voters"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
@@ -23,13 +24,13 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	case !p.isReady() && !p.isMember():
 		return []string{fmt.Sprintf("no member of cluster %q has answered at %s",
 			p.cluster.Config.Name, strings.Join(p.options.contacts(), ", "))}
-	case !p.isReady() && !p.reach.isCutOff():
+	case !p.isReady() && !p.reach.IsCutOff():
 		problems = append(problems, "this process has no lease, so it runs no grains")
 	}
-	if o := p.outlook.Load(); o != nil && o.problem != "" {
-		problems = append(problems, o.problem)
+	if d := p.decision.Load(); d != nil && d.Problem != "" {
+		problems = append(problems, d.Problem)
 	}
-	problems = append(problems, p.reach.problems()...)
+	problems = append(problems, p.reach.Problems()...)
 	if p.copies != nil {
 		problems = append(problems, p.copies.Problems(ctx)...)
 	}
@@ -52,7 +53,7 @@ func (p *Provider) ownNotes(ctx context.Context) []string {
 	if err != nil { // ownProblems reports this error
 		return nil
 	}
-	return p.router.zoneNotes(status)
+	return voters.ZoneNotes(p.router, status)
 }
 
 // placementProblems returns the cluster-wide problems, which every process sees.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/raftactor/admin"
+	"example.com/raftactor/cluster/internal/clock"
 )
 
 // Ready waits until this process knows the cluster. In a member, it also waits until the process
@@ -15,8 +16,8 @@ import (
 // leader. Requests wait for all this by themselves. If ctx ends first, the error names the
 // problems.
 func (p *Provider) Ready(ctx context.Context) error {
-	for !p.isReady() || !p.router.current().copies.IsServing(len(p.durableKinds()) > 0) {
-		if p.running.Err() != nil || !wait(ctx, pollPause, nil) {
+	for !p.isReady() || !p.router.Current().Copies.IsServing(len(p.durableKinds()) > 0) {
+		if p.running.Err() != nil || !clock.Wait(ctx, clock.PollPause, nil) {
 			ask, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 			defer cancel()
 			problems := errors.New(strings.Join(p.Status(ask).Problems, "; "))
@@ -42,12 +43,12 @@ func (p *Provider) isReady() bool {
 	if !p.isOpen() || p.running.Err() != nil {
 		return false
 	}
-	v := p.router.current()
-	held := p.host.newestLease()
+	v := p.router.Current()
+	held := p.activator.NewestLease()
 	if !p.isMember() {
 		return v.Epoch != 0
 	}
-	return held.isValid() && v.peers[held.id] != nil && !p.reach.isCutOff()
+	return held.IsValid() && v.Peers[held.ID] != nil && !p.reach.IsCutOff()
 }
 
 func (p *Provider) whyNotOpen() error {
@@ -69,4 +70,4 @@ func (p *Provider) isOpen() bool {
 
 // isMember reports whether the process is a member, and not a client. It is valid once the group is
 // open.
-func (p *Provider) isMember() bool { return p.holder != nil }
+func (p *Provider) isMember() bool { return p.renewer != nil }

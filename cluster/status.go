@@ -5,6 +5,9 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"example.com/raftactor/cluster/internal/hosting"
+	"example.com/raftactor/cluster/internal/roster"
 )
 
 // A Status is the cluster as one process sees it.
@@ -72,20 +75,20 @@ func (p *Provider) Status(ctx context.Context) Status {
 	if p.cluster == nil {
 		return Status{Problems: []string{errUnconfigured.Error()}}
 	}
-	s := p.status(ctx, p.host.check())
+	s := p.status(ctx, p.activator.Check())
 	p.addUsage(ctx, s.Partitions)
 	return s
 }
 
-func (p *Provider) status(ctx context.Context, grains checkup) Status {
-	v := p.router.current()
-	held := p.host.newestLease()
-	s := Status{Grains: p.countGrains(), Partitions: partitionsIn(v.copies)}
+func (p *Provider) status(ctx context.Context, grains hosting.Checkup) Status {
+	v := p.router.Current()
+	held := p.activator.NewestLease()
+	s := Status{Grains: p.countGrains(), Partitions: partitionsIn(v.Copies)}
 	s.StoredBytes, s.StoredBytesMax = p.durable.Stored()
 	s.ScratchBytes = p.durable.ScratchBytes()
-	owned := map[epoch]int{}
+	owned := map[roster.Epoch]int{}
 	for _, name := range slices.Sorted(maps.Keys(v.Shards)) {
-		kind := KindStatus{Name: name, Shards: shardCount}
+		kind := KindStatus{Name: name, Shards: roster.ShardCount}
 		for _, placed := range v.Shards[name] {
 			owned[placed.Owner]++
 			if placed.Owner == 0 {
@@ -100,26 +103,28 @@ func (p *Provider) status(ctx context.Context, grains checkup) Status {
 		a := other.Applicant
 		status := ProcessStatus{
 			ID: other.Name, Address: a.Address, Member: a.Member, Kinds: slices.Clone(a.Kinds),
-			Lease: other.leaseState(), Token: other.Lease.token(0), Shards: owned[other.Lease],
+			Lease: leaseStateOf(other), Token: Token(other.Lease.Token(0)),
+			Shards: owned[other.Lease],
 		}
-		if held != nil && held.id == other.Lease {
-			status.Remaining = held.remaining()
+		if held != nil && held.ID == other.Lease {
+			status.Remaining = held.Remaining()
 		} else if status.Lease == LeaseSuspected {
-			status.Remaining = max(a.Duration-v.suspicions.elapsed(other.Suspicion), 0)
+			status.Remaining = max(a.Duration-v.Suspicions.Elapsed(other.Suspicion), 0)
 		}
 		s.Processes = append(s.Processes, status)
 	}
-	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options), grains.problems(),
-		v.copies.Problems(len(p.options.founders())))
-	s.Notes = slices.Concat(p.ownNotes(ctx), v.copies.Notes())
+	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options),
+		grains.Problems(),
+		v.Copies.Problems(len(p.options.founders())))
+	s.Notes = slices.Concat(p.ownNotes(ctx), v.Copies.Notes())
 	return s
 }
 
-func (p *Provider) countGrains() int { return p.host.countGrains() + p.durable.CountGrains() }
+func (p *Provider) countGrains() int { return p.activator.CountGrains() + p.durable.CountGrains() }
 
-func (p process) leaseState() LeaseState {
+func leaseStateOf(p roster.Process) LeaseState {
 	switch {
-	case p.hasLeft():
+	case p.HasLeft():
 		return LeaseReleased
 	case p.HasEnded:
 		return LeaseExpired

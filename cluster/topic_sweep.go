@@ -7,6 +7,9 @@ import (
 	"time"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/clock"
+	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/cluster/internal/topics"
 )
 
@@ -24,13 +27,13 @@ const (
 type sweeper struct {
 	*Provider
 	// silent measures for how long each address has answered no roll call. It is owned by run.
-	silent stopwatch[string]
+	silent clock.Stopwatch[string]
 }
 
 func (s *sweeper) run(ctx context.Context) {
-	for wait(ctx, sweepPause, nil) {
+	for clock.Wait(ctx, sweepPause, nil) {
 		status, err := s.group().Status(ctx)
-		if err != nil || status.Role != raft.Status_LEADER || s.reach.isCutOff() {
+		if err != nil || status.Role != raft.Status_LEADER || s.reach.IsCutOff() {
 			s.silent = nil
 			continue
 		}
@@ -50,7 +53,7 @@ func (s *sweeper) sweep(ctx context.Context) {
 		})
 		cancel()
 		if err != nil || len(batch) == 0 {
-			s.silent = s.silent.next(silent)
+			s.silent = s.silent.Next(silent)
 			return
 		}
 		var gone []topics.Subscription
@@ -83,20 +86,20 @@ func (s *sweeper) findGone(
 	for address, actors := range byAddress {
 		wasSilent := slices.Contains(silent, address)
 		calls.Go(func() {
-			answer, hasAnswered := roll{}, false
+			answer, hasAnswered := routing.Roll{}, false
 			if !wasSilent {
-				answer, hasAnswered = s.router.callRoll(ctx, address, actors)
+				answer, hasAnswered = s.router.CallRoll(ctx, address, actors)
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			if hasAnswered {
-				gone = append(gone, answer.gone(actors)...)
+				gone = append(gone, answer.Gone(actors)...)
 				return
 			}
 			if !wasSilent {
 				unanswered = append(unanswered, address)
 			}
-			if s.silent.elapsed(address) >= subscriberSilenceMax && !s.hasLease(address) {
+			if s.silent.Elapsed(address) >= subscriberSilenceMax && !s.hasLease(address) {
 				gone = append(gone, actors...)
 			}
 		})
@@ -107,7 +110,7 @@ func (s *sweeper) findGone(
 
 // hasLease reports whether the process at an address of remoting has a lease, and so still runs.
 func (s *sweeper) hasLease(address string) bool {
-	return slices.ContainsFunc(s.router.current().Processes, func(p process) bool {
+	return slices.ContainsFunc(s.router.Current().Processes, func(p roster.Process) bool {
 		return p.Applicant.Address == address && !p.HasEnded
 	})
 }
