@@ -84,9 +84,9 @@ type Chooser struct {
 	// if the options name no founder.
 	founder string
 	// Each of these is the instant since which a condition has held, or zero. ledSince: the member
-	// knows a leader. rivalSince: a member of a different founding answers. yieldedSince: the process
-	// has ended its lease in favor of that founding. strandedSince: the member waits for a leader in
-	// vain.
+	// knows a leader. rivalSince: a member of a different founding answers. yieldedSince: the
+	// process has ended its lease in favor of that founding. strandedSince: the member waits for a
+	// leader in vain.
 	ledSince, rivalSince, yieldedSince, strandedSince clock.Instant
 	// superior is the group ID of a founding that has taken precedence over this one, or zero.
 	// Leases of that founding may last until yieldsUntil.

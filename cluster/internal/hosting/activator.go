@@ -49,8 +49,8 @@ type Activator struct {
 	lastRejection atomic.Int64
 
 	mu sync.Mutex // guards the fields below, and the shards
-	// lease is the newest lease, or nil. state is updated independently, so it may not list this lease
-	// yet, or may already show its end.
+	// lease is the newest lease, or nil. state is updated independently, so it may not list this
+	// lease yet, or may already show its end.
 	lease  *lease.Lease
 	state  *roster.State
 	shards map[roster.ShardID]*ownedShard
@@ -208,8 +208,8 @@ func (act *Activator) Run(ctx context.Context, g *roster.Group, isCutOff func() 
 		// released either.
 		if act.release(ctx, g) == nil && act.isBatchDue() {
 			if !isCutOff() {
-				// Let remoting send the ActivationTerminated events of the last batch first, or requests would
-				// queue behind them.
+				// Let remoting send the ActivationTerminated events of the last batch first, or
+				// requests would queue behind them.
 				act.Router.Flush(ctx)
 			}
 			act.beginBatch()

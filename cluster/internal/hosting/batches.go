@@ -125,7 +125,8 @@ func (act *Activator) sweep() (release roster.Command, sealed []*ownedShard) {
 	release = roster.Command{Op: roster.OpRelease, Lease: act.lease.ID}
 	for _, s := range act.draining {
 		if !s.isSealed && s.move.age() > s.move.timeout {
-			act.Logger.Warn("a shard moves although its grains have not stopped within DrainTimeout",
+			act.Logger.Warn(
+				"a shard moves although its grains have not stopped within DrainTimeout",
 				"kind", s.id.Kind, "grains", len(s.grains))
 			s.revoke()
 		}

@@ -75,7 +75,8 @@ func (r *Renewer) hold(ctx context.Context, id roster.Epoch) {
 	defer func() { held.End() }()
 	for ctx.Err() == nil && (held == nil || held.IsValid()) {
 		replaced := r.Router.Current().Replaced
-		until := leaseTime(gate) + duration - duration/100 // 1 % less: the leader's clock may be fast
+		// The lease ends 1 % early, because the leader's clock may be fast.
+		until := leaseTime(gate) + duration - duration/100
 		own, err := r.read(ctx, id)
 		switch {
 		case err != nil:

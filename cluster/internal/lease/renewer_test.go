@@ -79,16 +79,15 @@ func TestALeaseLastsFromTheStartOfItsRead(t *testing.T) {
 
 // startRenewer runs a renewer without an expirer, and waits for its first lease.
 func startRenewer(
-	t *testing.T, duration time.Duration, apply func(*roster.State, roster.Command) (roster.Epoch,
-		error),
+	t *testing.T, duration time.Duration,
+	apply func(*roster.State, roster.Command) (roster.Epoch, error),
 ) (*Renewer, *Lease) {
 	var system *actor.ActorSystem
 	if w := simtest.Of(t); w != nil {
 		system = w.System()
 	} else {
-		system = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-			return slog.New(slog.DiscardHandler)
-		}))
+		discard := func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }
+		system = actor.NewActorSystem(actor.WithLoggerFactory(discard))
 	}
 	user := &idleUser{}
 	g, err := raftactor.Open(system, "test", raftactor.Options{}, apply)

@@ -7,8 +7,8 @@ import "strconv"
 type Epoch uint64
 
 const (
-	// activationBits is the number of a token's low bits that count activations. That leaves 42 bits
-	// for the epoch, enough for milliseconds until the year 2109.
+	// activationBits is the number of a token's low bits that count activations. That leaves 42
+	// bits for the epoch, enough for milliseconds until the year 2109.
 	activationBits = 21
 	// ActivationsMax is the number of tokens that one ownership can issue. When they run out, the
 	// owner releases the shard.

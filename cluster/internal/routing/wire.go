@@ -116,7 +116,8 @@ func Reject(system *actor.ActorSystem, target *actor.PID, message any, cause str
 	request, _ := message.(*actor.MessageEnvelope)
 	if !IsRequest(request) {
 		system.DeadLetter.SendUserMessage(target, message)
-	} else if _, isBatch := request.Message.(actor.MessageBatch); isBatch { // parts of it may have run
+	} else if _, isBatch := request.Message.(actor.MessageBatch); isBatch {
+		// Parts of the batch may have run.
 		system.DeadLetter.SendUserMessage(target, message)
 	} else {
 		SendRejection(system, request, cause)
