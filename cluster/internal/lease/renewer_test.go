@@ -50,14 +50,14 @@ func TestALeaseLastsFromTheStartOfItsRead(t *testing.T) {
 	t.Parallel()
 	const duration = time.Hour
 	applying, proceed := make(chan struct{}), make(chan struct{})
-	r, held := startRenewer(t, duration, func(s *roster.State, c roster.Command) (roster.Epoch,
-		error) {
+	apply := func(s *roster.State, c roster.Command) (roster.Epoch, error) {
 		if c.Op == roster.OpDrain { // it holds up the read
 			applying <- struct{}{}
 			<-proceed
 		}
 		return roster.Apply(s, c)
-	})
+	}
+	r, held := startRenewer(t, duration, apply)
 	var got, limit clock.Instant
 	isEarly := clock.Poll(waitMax, func() bool {
 		// On a busy host, the read may begin after the pause.
