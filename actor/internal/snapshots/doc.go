@@ -9,7 +9,7 @@
 // this member has skipped because it makes the state machine fail. A new member could receive that
 // command, and fail, too. A TakeSnapshot request therefore also compacts the log beyond each
 // skipped command (taking.go). The request also replaces a compressed snapshot if Config.Compress
-// has been turned off (compressed.go).
+// has been turned off.
 //
 // A member is outvoted if its state differs from the state of a majority (see package divergence).
 // An outvoted member sends no snapshots and serves no backups.

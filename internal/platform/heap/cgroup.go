@@ -44,7 +44,11 @@ func cgroupLimit(root fs.FS) int64 {
 		}
 		// A container mounts only its own group, which /proc may list under its path on the host.
 		mountedGroup, dir := fields[3], strings.TrimPrefix(fields[4], "/")
-		group := strings.TrimPrefix(h.ownGroup(string(groups)), mountedGroup)
+		group, isBelow := strings.CutPrefix(h.ownGroup(string(groups))+"/",
+			strings.TrimSuffix(mountedGroup, "/")+"/")
+		if !isBelow { // the mount shows a different group
+			continue
+		}
 		for _, file := range h.files {
 			lowest = min(lowest, lowestAbove(root, dir, group, file))
 		}
