@@ -21,7 +21,7 @@ import (
 // already authorized senders in other systems.
 type agent struct {
 	system   *actor.ActorSystem
-	process  *process
+	shared   *systemState
 	inflight atomic.Int64
 }
 
@@ -66,7 +66,7 @@ func (a *agent) receive(request any, sender *actor.PID) {
 
 func (a *agent) failedMembers(r *raftpb.GetFailedMembers) *raftpb.FailedMembers {
 	reply := &raftpb.FailedMembers{}
-	for _, m := range a.process.membersOf(r.Group) {
+	for _, m := range a.shared.membersOf(r.Group) {
 		if f := m.Failure(); f != nil {
 			reply.Members = append(reply.Members, f.Last)
 		}
@@ -76,8 +76,8 @@ func (a *agent) failedMembers(r *raftpb.GetFailedMembers) *raftpb.FailedMembers 
 
 func (a *agent) founders(r *raftpb.GetFounders) *raftpb.Founders {
 	reply := &raftpb.Founders{Addresses: map[uint64]string{}}
-	_, reply.Importing = a.process.imports.Load(r.Group)
-	for _, m := range a.process.membersOf(r.Group) {
+	_, reply.Importing = a.shared.imports.Load(r.Group)
+	for _, m := range a.shared.membersOf(r.Group) {
 		if m.phase() == phaseRunning && m.ownStatus().GetGroupId() == r.GroupId {
 			for _, founder := range m.storedFounders {
 				reply.Addresses[uint64(founder.ID)] = founder.Address
@@ -89,13 +89,13 @@ func (a *agent) founders(r *raftpb.GetFounders) *raftpb.Founders {
 
 func (a *agent) drain(r *raftpb.DrainProcess) proto.Message {
 	if r.Resume {
-		a.process.resume()
+		a.shared.resume()
 		return &raftpb.ProcessDrained{}
 	}
 	timeout := time.Duration(min(r.TimeoutMs, time.Hour.Milliseconds())) * time.Millisecond
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	if err := a.process.drain(ctx); err != nil {
+	if err := a.shared.drain(ctx); err != nil {
 		return failed(err)
 	}
 	return &raftpb.ProcessDrained{StartObstacle: a.startObstacle()}
@@ -106,7 +106,7 @@ func (a *agent) drain(r *raftpb.DrainProcess) proto.Message {
 // Members share both, so it checks each only once.
 func (a *agent) startObstacle() string {
 	hasCheckedTLS, checkedDirs := false, map[string]bool{}
-	for _, m := range a.process.running() {
+	for _, m := range a.shared.running() {
 		var err error
 		if t := m.resources.TransportHooks.Network; t != nil && !hasCheckedTLS {
 			err, hasCheckedTLS = t.CheckRestart(), true
@@ -157,7 +157,7 @@ func (a *agent) delete(r *raftpb.DeleteMember, reply func(proto.Message)) {
 // find returns the member with the given incarnation and its status, or nil. The member may have
 // failed, or be in the middle of its deletion.
 func (a *agent) find(name string, incarnation uint64) (*Member, *raftpb.Status) {
-	for _, m := range a.process.membersOf(name) {
+	for _, m := range a.shared.membersOf(name) {
 		s := m.currentStatus()
 		if s == nil && m.hasHalted() && m.isBeingDeleted() {
 			s = m.last.Status

@@ -30,7 +30,7 @@ func TestAGroupWithoutItsFoundersAndContactsIsReported(t *testing.T) {
 	} {
 		member := &Member{
 			resources: &resources.Set{Repair: new(resources.Repair)},
-			shared:    new(process),
+			shared:    new(systemState),
 		}
 		problems := (&life{cfg: c.cfg, member: member}).Problems(c.own)
 		got := raftstatus.Has(&raft.Status{Problems: problems}, raft.Problem_LONE_FOUNDER)

@@ -19,7 +19,7 @@ const (
 // A memoryWatch warns before the states of a process outgrow its memory. It never rejects a
 // command, because whether a command takes effect depends on the log alone.
 type memoryWatch struct {
-	process *process
+	shared *systemState
 	// timer is nil while the process has no members. Guarded by the mutex of the process.
 	timer *time.Timer
 	// note is the warning for the members' statuses, or nil while there is enough memory.
@@ -39,11 +39,11 @@ func (w *memoryWatch) setRunning(isRunning bool) {
 
 func (w *memoryWatch) tick() {
 	usage := heap.Measure()
-	if members := w.process.running(); len(members) > 0 && w.record(usage) {
+	if members := w.shared.running(); len(members) > 0 && w.record(usage) {
 		members[0].Logger().Warn(usage.Warning(), "live-bytes", usage.LiveBytes)
 	}
-	w.process.mu.Lock()
-	defer w.process.mu.Unlock()
+	w.shared.mu.Lock()
+	defer w.shared.mu.Unlock()
 	if w.timer != nil {
 		w.timer.Reset(memoryInterval)
 	}

@@ -22,7 +22,7 @@ func RemoveProcess(ctx context.Context, system *actor.ActorSystem, address strin
 		return errors.New("raftactor: removing a process: the address is empty, want HOST:PORT")
 	}
 	members := Members(system)
-	failed := processes.Of(system).inPhase(phaseFailed)
+	failed := systemStates.Of(system).inPhase(phaseFailed)
 	for _, m := range slices.SortedFunc(slices.Values(failed), byNameAndID) {
 		isThere := func(other *raft.MemberInfo) bool { return other.Address == address }
 		if slices.ContainsFunc(m.currentStatus().GetMembers(), isThere) {

@@ -20,8 +20,8 @@ import (
 	"example.com/raftactor/internal/raftctl/cmdline"
 	"example.com/raftactor/internal/raftctl/dial"
 	"example.com/raftactor/internal/raftctl/grains"
-	"example.com/raftactor/internal/raftctl/groups"
 	"example.com/raftactor/internal/raftctl/inspect"
+	"example.com/raftactor/internal/raftctl/manage"
 	"example.com/raftactor/internal/raftctl/offline"
 	"example.com/raftactor/internal/raftctl/print"
 	"example.com/raftactor/internal/raftctl/status"
@@ -44,20 +44,20 @@ type commands struct {
 	Status  status.Show `cmd:"" help:"Show whether a running group works, and its members."`
 	Members struct {
 		List    status.Members       `cmd:"" help:"List the members."`
-		Add     groups.AddMember     `cmd:"" help:"Add a member as a learner."`
-		Promote groups.PromoteMember `cmd:"" help:"Promote a learner when it has caught up."`
-		Remove  groups.RemoveMember  `cmd:"" help:"Remove a member."`
+		Add     manage.AddMember     `cmd:"" help:"Add a member as a learner."`
+		Promote manage.PromoteMember `cmd:"" help:"Promote a learner when it has caught up."`
+		Remove  manage.RemoveMember  `cmd:"" help:"Remove a member."`
 	} `cmd:"" help:"Change the members of a running group."`
 	Groups struct {
-		List   groups.List          `cmd:"" help:"List the groups of running processes."`
+		List   manage.List          `cmd:"" help:"List the groups of running processes."`
 		Stored offline.StoredGroups `cmd:"" help:"List the groups in a directory."`
-		Delete groups.Delete        `cmd:"" help:"Delete a group with its data."`
+		Delete manage.Delete        `cmd:"" help:"Delete a group with its data."`
 	} `cmd:"" help:"List groups, or delete one."`
 	Process struct {
-		Drain  groups.Drain  `cmd:"" help:"Transfer all its leaderships to other processes."`
-		Resume groups.Resume `cmd:"" help:"Let it lead again after a drain."`
+		Drain  manage.Drain  `cmd:"" help:"Transfer all its leaderships to other processes."`
+		Resume manage.Resume `cmd:"" help:"Let it lead again after a drain."`
 
-		Remove groups.RemoveProcess `cmd:"" help:"Remove its members from all groups."`
+		Remove manage.RemoveProcess `cmd:"" help:"Remove its members from all groups."`
 	} `cmd:"" help:"Operate on all groups of a process."`
 	Grains struct {
 		List   grains.List   `cmd:"" help:"List the grains of a kind."`
@@ -73,8 +73,8 @@ type commands struct {
 		Skip  grains.ChangeMessage `cmd:"" help:"Drop a message, or one tick of a reminder."`
 		Drop  grains.ChangeMessage `cmd:"" help:"Drop a message, or a reminder with all ticks."`
 	} `cmd:"" help:"Inspect or repair durable grains."`
-	Transfer groups.Transfer `cmd:"" help:"Transfer the leadership to a member."`
-	Snapshot groups.Snapshot `cmd:"" help:"Make a member take a snapshot now."`
+	Transfer manage.Transfer `cmd:"" help:"Transfer the leadership to a member."`
+	Snapshot manage.Snapshot `cmd:"" help:"Make a member take a snapshot now."`
 	Backup   backup.Create   `cmd:"" help:"Copy the state of a running group to a file."`
 	Events   status.Events   `cmd:"" help:"Show the latest events of all members."`
 	Show     inspect.Show    `cmd:"" help:"Print the state of a value as JSON."`

@@ -141,7 +141,7 @@ func (res *Set) finishDeletions(system *actor.ActorSystem, logger hclog.Logger) 
 	}
 	for _, m := range res.disk().Members() {
 		if _, err := res.FinishErasing(m.Group); err != nil {
-			records := logging.NewQueue(logger, system)
+			records := logging.NewLogger(logger, system)
 			records.Error("the data of a deleted group may remain", "name", m.Group, "error", err)
 			records.Flush()
 		}

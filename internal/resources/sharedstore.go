@@ -71,7 +71,7 @@ func (s *sharedStore) open(system *actor.ActorSystem, cfg Config) (err error) {
 	if err := checkSpelling(cfg.Dir); err != nil {
 		return err
 	}
-	s.logger = logging.NewQueue(cfg.Logger, system)
+	s.logger = logging.NewLogger(cfg.Logger, system)
 	defer s.logger.Flush()
 	// If healing fails, try to open the store anyway: a damaged snapshot fails only its own member.
 	var unhealed error

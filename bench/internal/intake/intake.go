@@ -123,7 +123,7 @@ func (in *Queue) AnswerAndGather(batch []*Request, err error, limit time.Duratio
 	}
 }
 
-// endGathering reports whether the wait of answerAndGather is over.
+// endGathering reports whether the wait of AnswerAndGather is over.
 func (in *Queue) endGathering(isLate bool) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()

@@ -56,9 +56,9 @@ func (e *Expirer) Observe(v *routing.View, status *raft.Status) {
 	e.stalled = e.stalled.Next(stalled)
 }
 
-// ProposeDue proposes the suspicions, expiries and removals of leases that are due. leader is the
+// Reconcile proposes the suspicions, expiries and removals of leases that are due. leader is the
 // status of the local member.
-func (e *Expirer) ProposeDue(ctx context.Context, v *routing.View, leader *raft.Status) {
+func (e *Expirer) Reconcile(ctx context.Context, v *routing.View, leader *raft.Status) {
 	for _, p := range v.Processes {
 		if c, ok := e.dueCommand(ctx, v, p, raftstatus.Member(leader, p.Applicant.Member)); ok {
 			_, err := roster.Propose(ctx, e.Group, e.Timeout, c)

@@ -43,9 +43,9 @@ func (mgr *Manager) Observe(status *raft.Status) {
 	mgr.silent = mgr.silent.Next(silent)
 }
 
-// ProposeDue changes at most one vote, and removes at most one member. leader is the status of the
+// Reconcile changes at most one vote, and removes at most one member. leader is the status of the
 // local member.
-func (mgr *Manager) ProposeDue(ctx context.Context, v *routing.View, leader *raft.Status) {
+func (mgr *Manager) Reconcile(ctx context.Context, v *routing.View, leader *raft.Status) {
 	mgr.moveVote(ctx, v, leader)
 	mgr.logZoneNotes(leader)
 	mgr.removeMember(ctx, v, leader)

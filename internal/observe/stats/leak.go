@@ -46,7 +46,7 @@ var hasWarnedOfLeak = persystem.NewSlot[atomic.Bool](nil)
 // nil logger means the system's.
 func WarnOfLeak(logger hclog.Logger, system *actor.ActorSystem) {
 	if err := CheckLeak(system); err != nil && !hasWarnedOfLeak.Of(system).Swap(true) {
-		logging.NewQueue(logger, system).Warn("memory leak: " + err.Error())
+		logging.NewLogger(logger, system).Warn("memory leak: " + err.Error())
 	}
 }
 

@@ -18,7 +18,7 @@ func NamedHandler(
 	return system.Logger().With("logger", name).With(attributes...).Handler()
 }
 
-// Name returns the attribute that names a logger of [NewQueue]. An hclog.Logger behind the queue
+// Name returns the attribute that names a logger of [NewLogger]. An hclog.Logger behind the queue
 // gets it as its name.
 func Name(name string) slog.Attr { return slog.Any("logger", loggerName(name)) }
 

@@ -10,9 +10,9 @@ import (
 	"example.com/raftactor/internal/platform/async"
 )
 
-// NewQueue returns a logger that writes to the configured logger or, if that is nil, to the logger
+// NewLogger returns a logger that writes to the configured logger or, if that is nil, to the logger
 // of the actor system.
-func NewQueue(configured hclog.Logger, system *actor.ActorSystem) *async.Logger {
+func NewLogger(configured hclog.Logger, system *actor.ActorSystem) *async.Logger {
 	if configured == nil {
 		return async.NewLogger(system.Logger().Handler(), system, nil, nil)
 	}

@@ -15,7 +15,7 @@ import (
 
 func TestABlockedLoggerGetsTheNumberOfDroppedRecords(t *testing.T) {
 	in, out := io.Pipe()
-	q := NewQueue(hclog.New(&hclog.LoggerOptions{Output: out, DisableTime: true}), nil)
+	q := NewLogger(hclog.New(&hclog.LoggerOptions{Output: out, DisableTime: true}), nil)
 	q.With(Name("part")).With("key", 1).Info("first")
 	_, _ = in.Read(make([]byte, 1))    // the logger is now blocked in this record
 	for range async.QueueMax - 1 + 3 { // the first one still has its place
@@ -37,7 +37,7 @@ func TestTheSinksOfALoggerGetAllLevels(t *testing.T) {
 	to.RegisterSink(hclog.NewSinkAdapter(
 		&hclog.LoggerOptions{Output: &out, Level: hclog.Debug, DisableTime: true}))
 	synctest.Test(t, func(*testing.T) { // Flush must not give up on a busy machine
-		q := NewQueue(to, nil)
+		q := NewLogger(to, nil)
 		NewHCLogger(q.Logger).Named("part").Debug("detail", "logger", "own")
 		q.Flush()
 	})

@@ -34,11 +34,11 @@ const AsStored, PlainOnly Form = true, false
 func OpenSnapshot(
 	ctx context.Context, c *dial.GroupClient, member *actor.PID, begun raft.Index, form Form,
 ) (node.SnapshotMeta, io.ReadCloser, error) {
-	engine := (*client.Client)(c.Client)
+	inner := (*client.Client)(c.Client)
 	if begun == NewSnapshot {
-		return engine.OpenSnapshot(ctx, member, form == AsStored)
+		return inner.OpenSnapshot(ctx, member, form == AsStored)
 	}
-	return engine.DownloadSnapshot(ctx, member, begun, form == AsStored)
+	return inner.DownloadSnapshot(ctx, member, begun, form == AsStored)
 }
 
 // ReadSnapshot passes a member's snapshot to read. That may take long, so the timeout applies to

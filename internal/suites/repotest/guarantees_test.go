@@ -35,7 +35,7 @@ var guarantees = map[string][]string{
 	"Members compare their results": {
 		"internal/suites/producttest TestAnOutvotedMemberServesNothing",
 		"internal/suites/producttest TestAnOutvotedMemberOnlyPassesItsLogOn",
-		"actor/internal/enginetest TestOtherResultsWithAnEqualStateOnlyWarn",
+		"actor/internal/looptest TestOtherResultsWithAnEqualStateOnlyWarn",
 	},
 	"Corrupted data is never used": {
 		"persist TestDamageIsNeverSilent",

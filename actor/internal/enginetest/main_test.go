@@ -1,9 +1,0 @@
-package enginetest_test
-
-import (
-	"testing"
-
-	"example.com/raftactor/internal/harness/actortest/testmain"
-)
-
-func TestMain(m *testing.M) { testmain.Run(m) }
