@@ -198,3 +198,38 @@ func TestStatsMayBeReadWhilePosting(t *testing.T) {
 		t.Errorf("stats %+v, want none waiting", s)
 	}
 }
+
+// On one processor, a mailbox that does not yield runs a turn after almost each sender.
+func TestAMailboxThatYieldsOnWakeCollectsTheWaitingSenders(t *testing.T) {
+	const senders = 1000
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	synctest.Test(t, func(t *testing.T) {
+		system := quietSystem()
+		turns, received := 0, 0
+		pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+			switch m := ctx.Message().(type) {
+			case *actor.Started:
+				mailbox.FromContext(ctx).SetYieldOnWake(true)
+			case *mailbox.Batch:
+				turns, received = turns+1, received+m.Len()
+			}
+		}, actor.WithMailbox(mailbox.New(mailbox.Options{}))))
+		start := make(chan struct{})
+		for i := range senders {
+			go func() {
+				<-start
+				system.Root.Send(pid, i)
+			}()
+		}
+		synctest.Wait()
+		close(start)
+		synctest.Wait()
+		if received != senders || turns > senders/4 {
+			t.Errorf("got %d messages in %d turns, want %d in at most %d", received, turns, senders,
+				senders/4)
+		}
+		if err := system.Root.StopFuture(pid).Wait(); err != nil {
+			t.Error(err)
+		}
+	})
+}

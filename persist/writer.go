@@ -76,6 +76,7 @@ func (s *Store) writeNext() bool {
 	if s.failure() != nil {
 		return false
 	}
+	s.crowd.awaitMembers()
 	b := s.queue.take()
 	if b != nil {
 		bytes := int64(len(b.records()))

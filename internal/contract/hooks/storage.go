@@ -26,6 +26,8 @@ type SharedStorage interface {
 	HasBacklog(wait time.Duration) bool
 	// WritesAlone reports whether the store's latest write contained the records of only one member.
 	WritesAlone() bool
+	// IsCrowded reports whether many members have recently shared a write.
+	IsCrowded() bool
 }
 
 // A ScratchStorage has space for scratch files on its volume.

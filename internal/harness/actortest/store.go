@@ -302,6 +302,7 @@ func (l *BrokenLog) Compact(meta node.SnapshotMeta, through node.Index) error {
 // These methods implement [hooks.SharedStorage], on a disk that is never full.
 
 func (*testStorage) WritesAlone() bool            { return true }
+func (*testStorage) IsCrowded() bool              { return false }
 func (*testStorage) Room() (_, _ int64)           { return math.MaxInt64, math.MaxInt64 }
 func (*testStorage) NeedRoom(int64) (isFull bool) { return false }
 func (*testStorage) IsFull() bool                 { return false }
