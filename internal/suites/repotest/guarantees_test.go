@@ -32,6 +32,14 @@ var guarantees = map[string][]string{
 		"internal/suites/producttest TestADamagedSnapshotDoesNotReplaceTheLog",
 		"internal/suites/producttest TestASnapshotThatWouldLoseDataKeepsTheLog",
 	},
+	"A subscriber of a value resumes": {
+		"internal/suites/feedtest TestTheHistorySurvivesTheEndOfAllProcesses",
+		"internal/suites/feedtest TestSubscribersGetAroundTheHolesOfARollingRestart",
+		"internal/suites/producttest TestAGapNamesTheOldestIndex",
+	},
+	"After a restore or a recovery": {
+		"internal/raftctl TestASuccessorIssuesNoIndexAgain",
+	},
 	"Members compare their results": {
 		"internal/suites/producttest TestAnOutvotedMemberServesNothing",
 		"internal/suites/producttest TestAnOutvotedMemberOnlyPassesItsLogOn",
