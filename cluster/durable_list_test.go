@@ -116,3 +116,13 @@ func TestTheErrorsOfAListNameTheirCause(t *testing.T) {
 		}
 	})
 }
+
+// The upgrade from 0.11 relies on this to find the idle grains that would not start.
+func TestTheListNamesAFieldThatMayHaveMoved(t *testing.T) {
+	type address struct{ City, Zip string }
+	type customer struct{ Address address }
+	_, err := decodeGrain[customer]("customer", "a", []byte(`{"Note":"x","Address":{"City":"y"}}`))
+	if err == nil || !strings.Contains(err.Error(), "Note") {
+		t.Errorf("got %v, want an error that names the field Note", err)
+	}
+}

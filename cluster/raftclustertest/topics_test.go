@@ -13,6 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
@@ -367,28 +368,63 @@ func TestATopicDeliversAtMostOnceAtAGracefulStop(t *testing.T) {
 	})
 }
 
-func TestADurableGrainCannotSubscribeByItsPIDButItsChildCan(t *testing.T) {
+func TestADurableGrainAndItsChildCanSubscribeByTheirPIDs(t *testing.T) {
+	var got audience
 	results := make(chan error, 2)
 	bell := kindOf("bell", func(ctx actor.Context) {
 		switch m := ctx.Message().(type) {
 		case *actor.Started:
 			raftcluster.Keep(ctx, new(struct{}))
 		case *wrapperspb.StringValue:
-			child := ctx.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
+			if m.Value != "subscribe" {
+				got.receive(ctx)
+				return
+			}
+			child := ctx.Spawn(actor.PropsFromFunc(got.receive))
 			for _, pid := range []*actor.PID{ctx.Self(), child} {
-				_, err := cluster.GetCluster(ctx.ActorSystem()).SubscribeByPid("news", pid)
+				_, err := cluster.GetCluster(ctx.ActorSystem()).SubscribeByPid("0", pid)
 				results <- err
 			}
 			ctx.Respond(m)
 		}
 	})
 	raftactortest.Run(t, 1, withKinds(bell), func(t *testing.T, f *fleet) {
-		if _, err := f.Process(1).App().Request("a/b", "bell", wrapperspb.String("")); err != nil {
+		_, err := f.Process(1).App().Request("a/b", "bell", wrapperspb.String("subscribe"))
+		if err != nil {
 			t.Fatal(err)
 		}
-		if own, child := <-results, <-results; !errors.Is(own, raftcluster.ErrNotDelivered) ||
-			child != nil {
-			t.Errorf("got %v and %v, want only the grain refused", own, child)
+		if own, child := <-results, <-results; own != nil || child != nil {
+			t.Fatalf("got %v and %v, want no errors", own, child)
 		}
+		publish(t, f.Process(1).App())
+		got.expect(t, "after the subscriptions", 2)
+	})
+}
+
+func TestTheChangesOfASubscriberKeepTheirOrderIfItDoesNotWait(t *testing.T) {
+	raftactortest.Run(t, 1, withKinds(), func(t *testing.T, f *fleet) {
+		var got audience
+		c := f.Process(1).App()
+		subscriber := &cluster.SubscriberIdentity{
+			Identity: &cluster.SubscriberIdentity_Pid{Pid: got.spawn(t, c)},
+		}
+		var replies []*actor.Future
+		for k := range topicCount {
+			topic := c.Get(fmt.Sprint(k), cluster.TopicActorKind)
+			for _, change := range []proto.Message{
+				&cluster.SubscribeRequest{Subscriber: subscriber},
+				&cluster.UnsubscribeRequest{Subscriber: subscriber},
+			} {
+				reply := c.ActorSystem.Root.RequestFuture(topic, change, time.Minute)
+				replies = append(replies, reply)
+			}
+		}
+		for _, reply := range replies {
+			if err := reply.Wait(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		publish(t, c)
+		got.expect(t, "after the unsubscription", 0)
 	})
 }
