@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 )
 
@@ -74,11 +73,13 @@ func (p Programs) Build(t *testing.T, name, module, pkg string) {
 func (p Programs) BuildVariant(t *testing.T, name, variant, module, pkg string) {
 	t.Helper()
 	if !p.isBuilt {
-		p.build(t, name, filepath.Join(Root(t), module), pkg, "-X main.variant="+variant)
+		p.build(t, name, filepath.Join(Root(t), module), pkg,
+			"-ldflags=-w -X main.variant="+variant)
 	}
 }
 
-// BuildAt is Build with today's source of the main package, and the rest as of a commit.
+// BuildAt is Build with today's source of the main package, and the rest as of a commit. It
+// sets the build tag oldrelease, with which the package can omit names that the commit lacks.
 func (p Programs) BuildAt(t *testing.T, commit, name, module, pkg string) {
 	t.Helper()
 	if p.isBuilt {
@@ -94,13 +95,14 @@ func (p Programs) BuildAt(t *testing.T, commit, name, module, pkg string) {
 	source := filepath.Join(release, module, pkg)
 	must(t, os.RemoveAll(source))
 	must(t, os.CopyFS(source, os.DirFS(filepath.Join(root, module, pkg))))
-	p.build(t, name, filepath.Join(release, module), pkg)
+	p.build(t, name, filepath.Join(release, module), pkg, "-tags=oldrelease")
 }
 
-func (p Programs) build(t *testing.T, name, dir, pkg string, linkerFlags ...string) {
+// build runs go build. Its flags override the usual ones.
+func (p Programs) build(t *testing.T, name, dir, pkg string, flags ...string) {
 	t.Helper()
-	ldflags := "-ldflags=-w " + strings.Join(linkerFlags, " ")
-	build := exec.Command("go", "-C", dir, "build", ldflags, "-o", p.Path(name), pkg)
+	build := exec.Command("go", "-C", dir, "build", "-ldflags=-w", "-o", p.Path(name))
+	build.Args = append(append(build.Args, flags...), pkg)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building %s: %v\n%s", name, err, out)
 	}
