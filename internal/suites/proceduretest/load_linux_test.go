@@ -157,11 +157,15 @@ func (l *load) takeRefusals() []error {
 // read returns how often each entry is in a list.
 func read(host, key string) (map[string]int, error) {
 	text, err := call(host, "/list/"+key, "")
+	return countEntries(text), err
+}
+
+func countEntries(text string) map[string]int {
 	counts := map[string]int{}
 	for entry := range strings.FieldsSeq(text) {
 		counts[strings.TrimRight(entry, ".")]++
 	}
-	return counts, err
+	return counts
 }
 
 // expectWrites wants each acknowledged entry on each machine, and no entry twice. It reads the list
