@@ -151,7 +151,7 @@ func (a *alarms) next() (next alarm, err error) {
 			return
 		}
 		var encoded []byte
-		if encoded, err = a.machine.encoding.EncodeCommand(command); err == nil {
+		if encoded, err = a.machine.encoding.encodeAlarm(command); err == nil {
 			next = alarm{at, append([]byte{}, a.machine.trim(encoded)...)}
 		}
 	})

@@ -1,6 +1,7 @@
 package producttest
 
 import (
+	"encoding/json"
 	"slices"
 	"testing"
 	"time"
@@ -105,5 +106,52 @@ func TestAnAlarmOfAnotherTypeIsAnError(t *testing.T) {
 		apply := func(*kitchen, *kitchenCommand) (int, error) { return 0, nil }
 		_, err := raftactor.Open(newSystem(t), "kitchen", raftactor.Options{}, apply)
 		expectError(t, err, "the method Alarm")
+	})
+}
+
+// A coarseTime keeps only its seconds.
+type coarseTime struct{ at time.Time }
+
+func (c coarseTime) MarshalJSON() ([]byte, error) { return json.Marshal(c.at.Unix()) }
+
+func (c *coarseTime) UnmarshalJSON(data []byte) error {
+	var seconds int64
+	err := json.Unmarshal(data, &seconds)
+	c.at = time.Unix(seconds, 0)
+	return err
+}
+
+type meter struct{ Until time.Time }
+
+// A meterCommand pays for some time, or ends it.
+type meterCommand struct {
+	raftactor.Meta
+	For     time.Duration
+	Expired *coarseTime
+}
+
+func (m *meter) Alarm() (time.Time, meterCommand, bool) {
+	return m.Until, meterCommand{Expired: &coarseTime{m.Until}}, !m.Until.IsZero()
+}
+
+// An alarm has no caller that could learn of a refusal, so it would never ring.
+func TestAnAlarmRingsEvenIfItsEncodingRoundsItsCommand(t *testing.T) {
+	withFakeTime(t, func(t *testing.T, system *actor.ActorSystem) {
+		v, err := raftactor.Open(system, "meter", raftactor.Options{},
+			func(m *meter, c meterCommand) (bool, error) {
+				if m.Until = c.Time.Add(c.For); c.Expired != nil {
+					m.Until = time.Time{}
+				}
+				return true, nil
+			})
+		must(t, err)
+		defer v.Close(t.Context())
+		propose(t, v, meterCommand{For: 200 * time.Millisecond})
+		time.Sleep(time.Second)
+		must(t, v.Read(t.Context(), func(m *meter) {
+			if !m.Until.IsZero() {
+				t.Errorf("got the deadline %v, want none", m.Until)
+			}
+		}))
 	})
 }
