@@ -99,7 +99,7 @@ func upgradeValue(u upgrade) {
 	u.restartClient(oldShop)
 	expectAll()
 	for _, host := range memberHosts {
-		u.setVariable("RAFTACTOR_HISTORY_BYTES", "16MiB", host) // for the subscriber
+		u.setVariable("RAFTACTOR_HISTORY_BYTES", "16MiB", host) // the subscriber has resumed
 		u.goBack(host)
 		u.must(os.RemoveAll(u.Path(host, u.DataDir, "history")))
 		expectAll()
