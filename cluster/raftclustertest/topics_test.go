@@ -408,7 +408,7 @@ func TestTheChangesOfASubscriberKeepTheirOrderIfItDoesNotWait(t *testing.T) {
 		subscriber := &cluster.SubscriberIdentity{
 			Identity: &cluster.SubscriberIdentity_Pid{Pid: got.spawn(t, c)},
 		}
-		var replies []*actor.Future
+		var awaits []func() error
 		for k := range topicCount {
 			topic := c.Get(fmt.Sprint(k), cluster.TopicActorKind)
 			for _, change := range []proto.Message{
@@ -416,11 +416,11 @@ func TestTheChangesOfASubscriberKeepTheirOrderIfItDoesNotWait(t *testing.T) {
 				&cluster.UnsubscribeRequest{Subscriber: subscriber},
 			} {
 				reply := c.ActorSystem.Root.RequestFuture(topic, change, time.Minute)
-				replies = append(replies, reply)
+				awaits = append(awaits, reply.Wait)
 			}
 		}
-		for _, reply := range replies {
-			if err := reply.Wait(); err != nil {
+		for _, await := range awaits {
+			if err := await(); err != nil {
 				t.Fatal(err)
 			}
 		}
