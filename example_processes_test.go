@@ -3,7 +3,6 @@ package raftactor_test
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"time"
 
@@ -11,16 +10,14 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/platform/loopback"
 )
 
 // freeAddress stands for an address such as "db1:7001".
 func freeAddress() string {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		panic(err)
-	}
-	defer listener.Close()
-	return listener.Addr().String()
+	address, err := loopback.Address()
+	check(err)
+	return address
 }
 
 // Each actor system stands for a process. Outside a test, set TLS instead of Insecure, and Dir
