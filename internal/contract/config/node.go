@@ -24,7 +24,13 @@ const (
 
 // WithLogInMemory returns a copy whose default sizes of the log fit the container.
 func (c Config) WithLogInMemory() Config {
-	bytes := heap.Fit(64 << 20) // without a container, the defaults of package node
+	const snapshotBytes = 64 << 20 // the default of package node
+	bytes := heap.Fit(snapshotBytes)
+	if bytes < snapshotBytes {
+		// The log's share of a small container must also hold the retained entries, and those that
+		// arrive during a snapshot.
+		bytes /= 2
+	}
 	if c.SnapshotEntries != node.Unlimited {
 		c.SnapshotBytes = cmp.Or(c.SnapshotBytes, bytes)
 	}
