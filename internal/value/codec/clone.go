@@ -147,6 +147,8 @@ func addressIn(v reflect.Value) *unsafe.Pointer { return pointerTo[unsafe.Pointe
 func (c *cloner) detach(l *layout, v reflect.Value, depth int) {
 	switch {
 	case !l.hasReferences:
+	case c.state != nil && depth >= stackDepthMax:
+		c.state.isTooDeep = true
 	case depth%stackDepthMax == 0:
 		c.detachOnNewStack(l, v, depth+1)
 	case l.form == formCollection:

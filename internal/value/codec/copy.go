@@ -23,6 +23,9 @@ type stateCopy struct {
 	maps copiedMaps
 	// hasShared is true if a pointer, a map, a collection or a slice occurs more than once.
 	hasShared bool
+	// isTooDeep is true if the cloner has given up. Only the encoder limits the depth of a state, so
+	// a copy of a long list could take gigabytes before the state is refused.
+	isTooDeep bool
 
 	found func(Collection)
 	views releases
@@ -73,6 +76,10 @@ func copyState(
 	read.add(v.Addr().UnsafePointer(), p.t.Size(), false)
 	c := cloner{state: copied, read: read}
 	c.detach(layoutOf(p.t), copied.value, 1)
+	if copied.isTooDeep {
+		copied.views.call()
+		return nil
+	}
 	return copied
 }
 

@@ -231,6 +231,25 @@ func TestADeepStateIsReadButNotWritten(t *testing.T) {
 	wantError(t, original.Check(long), "comes back changed")
 }
 
+// A copy would take memory for each level, before the encoder could refuse the state.
+func TestADeepStateIsEncodedWithoutACopy(t *testing.T) {
+	capture := func(levels int) (*Image, error) {
+		return Settings{}.Capture(listOf(levels), OriginNew, func(Collection) {})
+	}
+	_, err := capture(writtenDepthMax + 2)
+	wantError(t, err, "deeper than 20000 levels")
+
+	image, err := capture(stackDepthMax)
+	must(t, err)
+	defer image.Release()
+	var got strings.Builder
+	_, err = image.WriteTo(&got)
+	must(t, err)
+	if levels := strings.Count(got.String(), `"Next"`); levels < stackDepthMax-1 {
+		t.Errorf("got %d levels, want %d", levels, stackDepthMax)
+	}
+}
+
 func TestOnlyLocalModulesBelongToTheProgram(t *testing.T) {
 	modules := editableIn(&debug.BuildInfo{
 		Main: debug.Module{Path: "a.com/shop"},
