@@ -28,13 +28,19 @@ var hierarchies = map[string]hierarchy{
 	"cgroup2": {"", []string{"memory.max", "memory.high"}},
 }
 
+// usualMounts has the places at which a container sees its own group, in the form of mountinfo.
+// They count even if the process's mountinfo names a different group there, or none.
+const usualMounts = `0 0 0:0 / /sys/fs/cgroup - cgroup2 usual
+0 0 0:0 / /sys/fs/cgroup/memory - cgroup usual
+`
+
 // cgroupLimit returns the lowest memory limit of the process's control group and its parents, or
 // math.MaxInt64.
 func cgroupLimit(root fs.FS) int64 {
 	mounts, _ := fs.ReadFile(root, "proc/self/mountinfo") // only Linux has these files
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
 	lowest := int64(math.MaxInt64)
-	for line := range strings.Lines(string(mounts)) { // see proc_pid_mountinfo(5)
+	for line := range strings.Lines(usualMounts + string(mounts)) { // see proc_pid_mountinfo(5)
 		mount, source, _ := strings.Cut(line, " - ")
 		fsType, _, _ := strings.Cut(source, " ")
 		h, isKnown := hierarchies[fsType]
