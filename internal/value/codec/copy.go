@@ -23,8 +23,8 @@ type stateCopy struct {
 	maps copiedMaps
 	// hasShared is true if a pointer, a map, a collection or a slice occurs more than once.
 	hasShared bool
-	// isTooDeep is true if the cloner has given up. Only the encoder limits the depth of a state, so
-	// a copy of a long list could take gigabytes before the state is refused.
+	// isTooDeep is true if the cloner has given up. Only the encoder limits the depth of a state,
+	// so a copy of a long list could take gigabytes before the state is refused.
 	isTooDeep bool
 
 	found func(Collection)
