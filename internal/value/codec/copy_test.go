@@ -161,6 +161,19 @@ func TestACopyFreezesAndReleasesItsCollections(t *testing.T) {
 	}
 }
 
+func TestACopyThatIsTooDeepReleasesItsCollections(t *testing.T) {
+	state := &struct {
+		Rows table[int, string]
+		Head *link
+	}{tableOf(map[int]string{1: "a"}), listOf(stackDepthMax)}
+	image, err := Settings{}.Capture(state, OriginNew, func(Collection) {})
+	must(t, err)
+	image.Release()
+	if got := state.Rows.held.frozen.Load(); got != 0 {
+		t.Errorf("%d views are left", got)
+	}
+}
+
 func TestAStateIsEncodedAtOnceIfItsCopyWouldBeUnsafeOrSlow(t *testing.T) {
 	for name, state := range map[string]any{
 		"a key with a pointer": &map[*folded]int{new(folded("a")): 1},
