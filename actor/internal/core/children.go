@@ -36,7 +36,7 @@ func ChildProps(c config.Config, producer actor.Producer) *actor.Props {
 func spawnChild(
 	system *actor.ActorSystem, name string, props *actor.Props, parent actor.SpawnerContext,
 ) (*actor.PID, error) {
-	gated := actor.WithMailbox(delivery.GatedStops(system, actor.Unbounded()))
+	gated := actor.WithMailbox(delivery.GatedStops(system, delivery.Unbounded))
 	return delivery.Spawn(system, name, props.Clone(gated), parent)
 }
 

@@ -20,7 +20,9 @@
 //
 // With a meter provider, older versions of Proto.Actor register a callback for each actor and never
 // remove it. Unless a global provider is set, the callback keeps the actor in memory forever. The
-// actors of this module are therefore spawned without the meter provider ([Spawn]).
+// actors of this module are therefore spawned without the meter provider ([Spawn]). Proto.Actor's
+// default mailbox breaks at a message that arrives during the spawn, so a member's children, whose
+// names recur, have the mailbox of [Unbounded].
 //
 // # Known gaps
 //
