@@ -12,25 +12,34 @@ import (
 
 const pingInterval = 25 * time.Millisecond
 
-// ping is the application's own traffic. It sends the time to all other processes, which echo it.
-func ping(running context.Context, system *actor.ActorSystem, s Settings, r *reporter) {
-	echo := must(system.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
+const echoName = "echo"
+
+// spawnEcho spawns the actor that echoes pings and counts echoes. Call it before remoting starts: a
+// message that arrives during a spawn breaks Proto.Actor's default mailbox for good.
+func spawnEcho(system *actor.ActorSystem, r *reporter) {
+	must(system.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
 		switch m := ctx.Message().(type) {
 		case *timestamppb.Timestamp:
-			ctx.Request(ctx.Sender(), wrapperspb.Int64(m.AsTime().UnixNano()))
+			echo := wrapperspb.Int64(m.AsTime().UnixNano())
+			ctx.RequestWithCustomSender(ctx.Sender(), echo, system.NewLocalPID(echoName))
 		case *wrapperspb.Int64Value:
 			r.update(ctx.Sender().Address, func(p *Peer) {
 				p.Echoes++
 				p.LastEchoed = time.Unix(0, m.Value)
 			})
 		}
-	}), "echo"))
+	}), echoName))
+}
+
+// ping is the application's own traffic. It sends the time to all other processes, which echo it.
+func ping(running context.Context, system *actor.ActorSystem, s Settings, r *reporter) {
+	sender := system.NewLocalPID(echoName)
 	for ; running.Err() == nil; time.Sleep(pingInterval) {
 		for k, port := range s.Remoting {
 			if k != s.Index {
 				r.update(port.Advertised, func(p *Peer) { p.Pings++ })
-				to := actor.NewPID(port.Advertised, echo.Id)
-				system.Root.RequestWithCustomSender(to, timestamppb.Now(), echo)
+				to := actor.NewPID(port.Advertised, echoName)
+				system.Root.RequestWithCustomSender(to, timestamppb.Now(), sender)
 			}
 		}
 	}

@@ -90,6 +90,7 @@ func Run(s Settings) {
 		stop()
 	}()
 	go r.run()
+	spawnEcho(system, r)
 
 	var a app
 	switch config := s.remoteConfig(); s.Program {
