@@ -138,7 +138,8 @@ func TestShowExplainsWhatItCannotPrint(t *testing.T) {
 		expectOutput(t, exitUsage, "either the path", at(all, "show", "shop")...)
 		expectOutput(t, exitUsage, "either --tls", "show", "--at", all[0].Address)
 		expectOutput(t, exitUsage, "has 2 groups: other, shop", "show", dir)
-		expectOutput(t, exitFailed, "no such file", "show", dir+"x")
+		_, missing := os.Open(dir + "x") // each system has its own words
+		expectOutput(t, exitFailed, missing.Error(), "show", dir+"x")
 		expectOutput(t, exitFailed, "has no backups (*.backup), and no store", "show", t.TempDir())
 		expectOutput(t, exitFailed, "has no snapshot, and only its program can compute the state "+
 			"from 1 command:", "show", all[1].Options.Dir)
