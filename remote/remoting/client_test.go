@@ -309,6 +309,8 @@ func TestARaisedLimitIsTheOneThatCounts(t *testing.T) {
 		for _, h := range s.hosts {
 			h.proxy.Cut() // a loss after a large message is no proof of a limit
 		}
+		// A large command that meets the broken connection would be repeated only after 52 s.
+		check(t, s.exchange(exchangesOf(0)[name]))
 		if err := s.exchange(e); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -317,6 +319,34 @@ func TestARaisedLimitIsTheOneThatCounts(t *testing.T) {
 	if err := s.exchange(exchangesOf(7 << 20)["answer"]); !errors.Is(err, raft.ErrTooLarge) {
 		t.Errorf("got %v, want ErrTooLarge", err)
 	}
+	check(t, s.exchange(exchangesOf(largeBytes)["answer"]))
+}
+
+// A slowStream writes each frame above gRPC's default limit late, as a busy process does.
+type slowStream struct{ grpc.ClientStream }
+
+func (s slowStream) SendMsg(message any) error {
+	if proto.Size(message.(proto.Message)) > 4<<20 {
+		time.Sleep(1500 * time.Millisecond)
+	}
+	return s.ClientStream.SendMsg(message)
+}
+
+func TestASlowSenderFindsTheRaisedLimit(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	if !proctest.IsAlone(t) {
+		return
+	}
+	slow := func(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string,
+		streamer grpc.Streamer, options ...grpc.CallOption,
+	) (grpc.ClientStream, error) {
+		stream, err := streamer(ctx, desc, conn, method, options...)
+		return slowStream{stream}, err
+	}
+	s := startServed(t, 1, frameLimit(6<<20), func(config *remote.Config) {
+		config.DialOptions = append(config.DialOptions, grpc.WithChainStreamInterceptor(slow))
+	})
+	s.expectTooLarge(s.exchange(exchangesOf(7 << 20)["answer"]))
 	check(t, s.exchange(exchangesOf(largeBytes)["answer"]))
 }
 
@@ -358,9 +388,9 @@ func TestAnAcceptedSizeIsTestedOnlyAfterSeveralLosses(t *testing.T) {
 	}
 	s := startServed(t, 1,
 		remote.WithServerOptions(grpc.MaxRecvMsgSize(6<<20), grpc.ChainStreamInterceptor(watch)))
-	e := exchangesOf(largeBytes)["command"]
+	e := exchangesOf(largeBytes)["query"] // such a command is repeated only after 52 s
 	check(t, s.exchange(e))
-	time.Sleep(16 * time.Second) // for 15 s, a loss might be due to that command
+	time.Sleep(16 * time.Second) // for 15 s, a loss might be due to that query
 	check(t, s.exchange(e))
 	s.hosts[0].proxy.Cut()
 	check(t, s.exchange(exchangesOf(0)["command"]))

@@ -3,6 +3,7 @@ package delivery
 import (
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -26,8 +27,8 @@ const (
 	// remoting reports its own closing of the previous connection as a further loss. A test of the
 	// size limit gives up after stableWaitMax.
 	stableTime, stableWaitMax = 500 * time.Millisecond, 5 * time.Second
-	// breakTime is how long a test waits for a loss after sending the padding. gRPC checks a
-	// frame's size at its start, so the loss takes one round trip.
+	// breakTime is how long a test waits for a loss once the padding has been written. gRPC checks
+	// a frame's size at its start, so the loss takes one round trip.
 	breakTime = time.Second
 	// verdictTime is how long a test's result stays valid. It limits the harm if an unrelated loss
 	// has coincided with the test.
@@ -169,11 +170,11 @@ func (w *window) testSuspects() {
 // has.
 func (w *window) awaitStable() bool {
 	for began := time.Now(); time.Since(began) < stableWaitMax; {
-		var encodedAt atomic.Pointer[time.Time]
 		sentAt := time.Now()
-		SendMarker(w.system, w.address, func() { encodedAt.CompareAndSwap(nil, new(time.Now())) })
+		onEncode, writtenAt := w.watchWrite()
+		SendMarker(w.system, w.address, onEncode)
 		isStable := func() bool {
-			at := encodedAt.Load()
+			at := writtenAt.Load()
 			return at != nil && time.Since(*at) >= stableTime
 		}
 		poll(stableWaitMax-time.Since(began), func() bool {
@@ -194,10 +195,23 @@ func (w *window) breaks(size int) bool {
 	padding.ProtoReflect().SetUnknown(protowire.AppendBytes(unknownField, make([]byte, size)))
 	process, _ := w.system.ProcessRegistry.Get(to)
 	sentAt := time.Now()
-	w.sendPaced(delivery{to, process, &marker{padding, func() {}}}, nil, size)
+	onEncode, writtenAt := w.watchWrite()
+	w.sendPaced(delivery{to, process, &marker{padding, onEncode}}, nil, size)
 	isLost := func() bool { return w.isLostSince(sentAt) }
+	poll(suspicionTime, func() bool { return isLost() || writtenAt.Load() != nil })
 	poll(breakTime, isLost)
 	return isLost()
+}
+
+// watchWrite returns the callback for a marker, and the time at which remoting has written that
+// marker's frame, which is nil until then. In a busy process, writing a large frame takes seconds,
+// and the loss that it causes must not be missed, or blamed on the next frame. The callback sends a
+// second marker, which remoting encodes only after the write.
+func (w *window) watchWrite() (onEncode func(), writtenAt *atomic.Pointer[time.Time]) {
+	writtenAt = new(atomic.Pointer[time.Time])
+	return sync.OnceFunc(func() {
+		go SendMarker(w.system, w.address, func() { writtenAt.CompareAndSwap(nil, new(time.Now())) })
+	}), writtenAt
 }
 
 // poll waits until a condition holds, or until the timeout.
