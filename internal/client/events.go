@@ -101,8 +101,10 @@ func (e *clientEvents) onEvent(published any) {
 			e.onLeaderChanged(published)
 		}
 	case *node.AddressUnreachable:
-		for _, r := range e.awaited.all() {
-			r.reject(published.Address)
+		if !published.NothingInFlight { // else an unsent attempt would get an unknown outcome
+			for _, r := range e.awaited.all() {
+				r.reject(published.Address)
+			}
 		}
 		routing.ReportLoss(e.system, published.Address)
 	default:

@@ -54,3 +54,19 @@ func TestALostConnectionVisitsOnlyClientsThatAwaitAReply(t *testing.T) {
 	busy.Close()
 	expectVisits("after Close", 0)
 }
+
+// The transport rejects such a request itself, and knows that it has had no effect.
+func TestAFailedDialPutsNoRequestInDoubt(t *testing.T) {
+	f := actortest.NewFixture(t)
+	f.NewStub(1, nil)
+	c := clientOf(f, Config{}, 1)
+	defer c.Close()
+	member, unsent := actor.NewPID("elsewhere:1", actorname.MemberName("g", 1)), new(request.Request)
+	c.remoteRequests.add(remoteRequest{Request: unsent, member: member})
+	f.System.EventStream.Publish(&node.AddressUnreachable{
+		Address: member.Address, NothingInFlight: true,
+	})
+	if unsent.Answered.Load() {
+		t.Error("the request is rejected")
+	}
+}

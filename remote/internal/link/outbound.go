@@ -27,6 +27,9 @@ type outbound struct {
 	retryAt time.Time // guarded by mu; the earliest time for the next attempt
 	failure error     // guarded by mu; why there is no connection
 	stalls  stalls    // guarded by mu
+
+	// hasRelayed is true if remoting has carried messages since the last loss. Only run uses it.
+	hasRelayed bool
 }
 
 // send queues an item. It returns false if the peer cannot be reached, or the queue is full.
@@ -125,7 +128,10 @@ func (o *outbound) lose(reason error, hasFailed bool) {
 	if o.kind == clientConn {
 		p.endSubscriptions()
 		p.endWatches()
-		lost := &node.AddressUnreachable{Address: p.address}
+		lost := &node.AddressUnreachable{
+			Address: p.address, NothingInFlight: hasFailed && !o.hasRelayed,
+		}
+		o.hasRelayed = false
 		delivery.Notices(p.t.cfg.Actors).Publish(lost)
 		p.t.cfg.Publish(lost)
 	}

@@ -54,6 +54,7 @@ func (o *outbound) relayByRemoting(failure error) bool {
 	if !exists {
 		return false
 	}
+	o.hasRelayed = true
 	ctx, cancel := context.WithTimeout(t.ctx, remotingInterval)
 	defer cancel()
 	for isLast := false; !isLast; {
