@@ -61,7 +61,8 @@ func TestAFailedDialPutsNoRequestInDoubt(t *testing.T) {
 	f.NewStub(1, nil)
 	c := clientOf(f, Config{}, 1)
 	defer c.Close()
-	member, unsent := actor.NewPID("elsewhere:1", actorname.MemberName("g", 1)), new(request.Request)
+	member := actor.NewPID("elsewhere:1", actorname.MemberName("g", 1))
+	unsent := new(request.Request)
 	c.remoteRequests.add(remoteRequest{Request: unsent, member: member})
 	f.System.EventStream.Publish(&node.AddressUnreachable{
 		Address: member.Address, NothingInFlight: true,

@@ -209,9 +209,8 @@ func (w *window) breaks(size int) bool {
 // second marker, which remoting encodes only after the write.
 func (w *window) watchWrite() (onEncode func(), writtenAt *atomic.Pointer[time.Time]) {
 	writtenAt = new(atomic.Pointer[time.Time])
-	return sync.OnceFunc(func() {
-		go SendMarker(w.system, w.address, func() { writtenAt.CompareAndSwap(nil, new(time.Now())) })
-	}), writtenAt
+	onWritten := func() { writtenAt.CompareAndSwap(nil, new(time.Now())) }
+	return sync.OnceFunc(func() { go SendMarker(w.system, w.address, onWritten) }), writtenAt
 }
 
 // poll waits until a condition holds, or until the timeout.
