@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/node"
+	"example.com/raftactor/raftpb"
 )
 
 func TestPeersReconnectAfterTheApplicationEndsTheirConnection(t *testing.T) {
@@ -38,5 +39,32 @@ func TestPeersReconnectAfterTheApplicationEndsTheirConnection(t *testing.T) {
 		awaitCall(t, "AddressUnreachable after "+name, &events)
 		b.reach(t, a)
 		a.reach(t, b)
+	}
+}
+
+// The link learns of the loss only from its next dial, but remoting may have delivered the request.
+func TestTheFirstFailedDialAfterARelayPutsRequestsInDoubt(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	if !proctest.IsAlone(t) {
+		return
+	}
+	s := startServed(t, 1)
+	s.relay()
+	caller := s.hosts[len(s.hosts)-1].system
+	var inDoubt, harmless atomic.Int64
+	caller.EventStream.Subscribe(func(event any) {
+		if lost, ok := event.(*node.AddressUnreachable); ok && lost.NothingInFlight {
+			harmless.Add(1)
+		} else if ok {
+			inDoubt.Add(1)
+		}
+	})
+	s.hosts[0].proxy.Close()
+	eventually(t, "a failed dial with nothing in flight", func() bool {
+		caller.Root.Send(actor.NewPID(s.members[0].Address, s.members[0].Id), &raftpb.GetStatus{})
+		return harmless.Load() > 0
+	})
+	if got := inDoubt.Load(); got != 1 {
+		t.Errorf("got %d events that put requests in doubt, want 1", got)
 	}
 }
