@@ -52,12 +52,17 @@ func SkipUnlessAll(t *testing.T) {
 
 // SkipIfQuick skips a test in a run without flags. .ci/run runs it with -all, except in the
 // module cluster. The long form of .ci/races runs it unless it also calls [SkipIfShort]. It is for
-// the most costly tests.
+// the most costly tests, and for those that need a program of .ci/steps/programs.
 func SkipIfQuick(t *testing.T) {
 	t.Helper()
-	if !*all && !isTimed() && !testing.Short() && flag.Lookup("test.run").Value.String() == "" {
+	if IsQuick() {
 		t.Skip("runs only with -all, -for, -short or -run")
 	}
+}
+
+// IsQuick reports whether this is a run without flags, such as that of README's command.
+func IsQuick() bool {
+	return !*all && !isTimed() && !testing.Short() && flag.Lookup("test.run").Value.String() == ""
 }
 
 // Stride returns n for a test that tries every nth case: usual, or 1 with -all or -for.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/suites/proceduretest"
 )
 
@@ -27,6 +28,9 @@ type desk struct {
 }
 
 func newDesk(t *testing.T) desk {
+	if sampletest.IsQuick() && !*every { // fail even on a host that has BusyBox
+		t.Fatal("README's command must pass without BusyBox: begin with sampletest.SkipIfQuick")
+	}
 	d := desk{t, t.TempDir(), proceduretest.BusyBox(t)}
 	for name, code := range printingTools {
 		d.write(filepath.Join(d.tools, name), "#!/bin/sh\n"+code+"\n")

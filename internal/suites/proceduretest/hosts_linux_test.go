@@ -141,6 +141,7 @@ func TestNewFilesBelongToTheUserOfTheService(t *testing.T) {
 }
 
 func TestAScriptLeavesItsInputAlone(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	d := newHardenedDesk(t)
 	refill := proceduretest.Quote(string(proceduretest.HostScripts(t)["refill"]))
 	got := d.run("/bin/sh", "-c", "echo rest | { "+refill+" host=db1 && cat; }")

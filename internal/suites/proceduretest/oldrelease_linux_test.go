@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/internal/suites/proceduretest"
 	"example.com/raftactor/raftpb"
@@ -15,6 +16,7 @@ import (
 
 // The raftctl in a pod is as old as its member, so the script has to apply the limit itself.
 func TestADeploymentToKubernetesRefusesTheSameReleasesAsRaftctl(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	d := newDesk(t)
 	d.write(filepath.Join(d.tools, "kubectl"), `#!/bin/sh
 		case $* in

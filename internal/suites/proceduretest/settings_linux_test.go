@@ -67,6 +67,7 @@ func TestTheScriptsReadEachFormOfTheSettings(t *testing.T) {
 }
 
 func TestTheSettingsReachTheTools(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	d := newDesk(t)
 	d.write(filepath.Join(d.tools, "raftctl"), "#!/bin/sh\necho \"<$RAFTACTOR_TLS $KUBECONFIG>\"")
 	for _, prefix := range []string{"", "export "} {
@@ -78,6 +79,7 @@ func TestTheSettingsReachTheTools(t *testing.T) {
 }
 
 func TestSettingsBehindADanglingLinkAreRefused(t *testing.T) {
+	sampletest.SkipIfQuick(t)
 	d := newDesk(t)
 	if err := os.Symlink("gone", filepath.Join(d.dir, "settings.sh")); err != nil {
 		t.Fatal(err)
