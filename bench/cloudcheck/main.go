@@ -102,7 +102,7 @@ func runAll(host *cloud.Host, all []scenario, isQuick bool, out, trace io.Writer
 	var failures []error
 	for _, s := range all {
 		if isQuick {
-			s.data = s.data.shrink()
+			s = s.quick()
 		}
 		fmt.Fprintf(out, "%s, with %v:\n", s.name, s.data)
 		err := s.run(ctx, host, out, trace)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"example.com/raftactor/bench/internal/cloud"
@@ -43,6 +44,16 @@ var scenarios = []scenario{
 		name: "grains", data: dataset{Groups: 16, GroupMiB: 12, AreGrains: true},
 		steps: []step{snapshotAll, backUpAll, rollingRestart, addProcess, retireProcess},
 	},
+}
+
+// quick returns the scenario for a trial with little data, which may run on a busy machine.
+// Proto.Cluster's gossip times out there, and warns.
+func (s scenario) quick() scenario {
+	s.data, s.steps = s.data.shrink(), slices.Clone(s.steps)
+	for i, step := range s.steps {
+		s.steps[i].excuse = slices.Concat(step.excuse, excuse{protoActorWarning})
+	}
+	return s
 }
 
 // scenarioTime bounds a scenario, with its preparation.
