@@ -5,6 +5,7 @@ import (
 	"os"
 	"regexp"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"example.com/raftactor/internal/resources"
@@ -38,6 +39,7 @@ func (r *replayer) poisonAndCrash() (succeeded, failed string) {
 	})
 	succeeded = r.addAndName(100)
 	failed = fmt.Sprint("sum:", r.v.WriteIndex()+1)
+	synctest.Wait() // or the store's work after its start may fail first, at the killed disk
 	go r.v.Propose(r.t.Context(), poison)
 	r.expectFailure("RAFTACTOR_SKIP=" + failed)
 	r.stop()
