@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"sync"
 	"sync/atomic"
 
@@ -27,6 +28,8 @@ const (
 	warning    kind = "warnings"
 	// protoActorWarning is a record of Proto.Actor, which logs some whenever a process stops.
 	protoActorWarning kind = "warnings of Proto.Actor"
+	// lateGossip is the record of Proto.Cluster that its gossip has timed out.
+	lateGossip kind = "timeouts of gossip"
 	// leaderLost means that a member has given up on its leader, or a leader on its quorum.
 	leaderLost    kind = "lost leaders"
 	leaderChanged kind = "new leaders"
@@ -99,6 +102,8 @@ func (o *observer) onLeaderChanged(e *raft.LeaderChanged) {
 	}
 }
 
+var gossipTimeout = regexp.MustCompile(`"sendGossipForMember failed".*"future: timeout"`)
+
 // A recordWriter takes one log record in each write.
 type recordWriter struct {
 	observer *observer
@@ -114,6 +119,9 @@ func (w recordWriter) LevelWrite(level hclog.Level, record []byte) (int, error) 
 }
 
 func (w recordWriter) Write(record []byte) (int, error) {
+	if w.kind == protoActorWarning && gossipTimeout.Match(record) {
+		w.kind = lateGossip
+	}
 	w.observer.observe(w.kind, string(bytes.TrimSpace(record)))
 	return len(record), nil
 }

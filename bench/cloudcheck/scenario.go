@@ -51,7 +51,7 @@ var scenarios = []scenario{
 func (s scenario) quick() scenario {
 	s.data, s.steps = s.data.shrink(), slices.Clone(s.steps)
 	for i, step := range s.steps {
-		s.steps[i].excuse = slices.Concat(step.excuse, excuse{protoActorWarning})
+		s.steps[i].excuse = slices.Concat(step.excuse, excuse{lateGossip})
 	}
 	return s
 }

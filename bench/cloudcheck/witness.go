@@ -30,10 +30,10 @@ var (
 	// handovers is for a step that moves leaders, or gives the balancer a reason to.
 	handovers = excuse{leaderChanged}
 	// stoppedProcess is for a step that stops a process gracefully.
-	stoppedProcess = excuse{leaderChanged, protoActorWarning}
+	stoppedProcess = excuse{leaderChanged, protoActorWarning, lateGossip}
 	// removedProcess is for a step in which a process leaves its groups. It may end before the
 	// other members have learned of its successor.
-	removedProcess = excuse{leaderChanged, leaderLost, protoActorWarning}
+	removedProcess = excuse{leaderChanged, leaderLost, protoActorWarning, lateGossip}
 	// stoppedMembers is for a step that stops members in running processes. Each reports the loss
 	// of its leader.
 	stoppedMembers = excuse{leaderChanged, leaderLost}
@@ -92,7 +92,9 @@ func (w *witness) forget() map[kind][]string {
 func (w *witness) verdict(excused excuse) error {
 	seen := w.forget()
 	var errs []error
-	for _, k := range []kind{failedCall, warning, protoActorWarning, leaderLost, leaderChanged} {
+	for _, k := range []kind{
+		failedCall, warning, protoActorWarning, lateGossip, leaderLost, leaderChanged,
+	} {
 		if texts := seen[k]; len(texts) > 0 && !slices.Contains(excused, k) {
 			examples := strings.Join(texts[:min(len(texts), examplesMax)], "\n  ")
 			errs = append(errs, fmt.Errorf("%s: %d, beginning with\n  %s", k, len(texts), examples))

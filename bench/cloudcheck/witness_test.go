@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	raft "example.com/raftactor/actor"
 )
 
@@ -14,6 +16,10 @@ func TestAStepFailsAtEachFindingThatItCannotExcuse(t *testing.T) {
 		o.onEvent(&raft.LeaderChanged{Member: 2, Leader: 2, Term: 2})
 	}
 	loseLeader := func(o *observer) { o.onEvent(&raft.LeaderChanged{Term: 1}) }
+	missGossip := func(o *observer) {
+		o.newSystem().Logger().Warn("sendGossipForMember failed", "error", actor.ErrTimeout)
+	}
+	inATrial := scenario{steps: []step{{excuse: noExcuse}}}.quick().steps[0].excuse
 	for _, tt := range []struct {
 		want   kind // empty for no finding
 		excuse excuse
@@ -23,6 +29,10 @@ func TestAStepFailsAtEachFindingThatItCannotExcuse(t *testing.T) {
 		{failedCall, stoppedProcess, func(o *observer) { o.observe(failedCall, "timed out") }},
 		{warning, stoppedProcess, func(o *observer) { o.logger.Named("raft").Warn("stalled") }},
 		{protoActorWarning, handovers, func(o *observer) { o.newSystem().Logger().Error("lost") }},
+		{protoActorWarning, inATrial, func(o *observer) { o.newSystem().Logger().Error("lost") }},
+		{lateGossip, noExcuse, missGossip},
+		{"", inATrial, missGossip},
+		{"", stoppedProcess, missGossip},
 		{leaderChanged, noExcuse, handOver},
 		{"", handovers, handOver},
 		{leaderLost, stoppedProcess, loseLeader},
