@@ -11,10 +11,10 @@ import (
 
 // Release is the release of this library, as the changelog names it. Between two releases, it is
 // the next one, because any commit may become that release.
-const Release = "0.12"
+const Release = "0.13"
 
 // LastRelease is the only earlier release whose members can run beside this one.
-const LastRelease = "0.11"
+const LastRelease = "0.12"
 
 // UpgradeRemedy is the advice for a process that is older than [LastRelease].
 const UpgradeRemedy = "upgrade it to " + LastRelease + " first, with the raftctl and the scripts " +

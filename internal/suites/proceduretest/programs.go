@@ -11,7 +11,7 @@ import (
 )
 
 // LastRelease is the commit of the only release that runs beside this tree.
-const LastRelease = "8e8b314"
+const LastRelease = "32080006"
 
 // programsVariable has a directory of programs that are built already. Each site gets it.
 const programsVariable = "PROCEDURETEST_PROGRAMS"
