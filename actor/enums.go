@@ -165,7 +165,6 @@ const (
 	Problem_SKIPPING             = raftpb.Problem_SKIPPING
 	Problem_DRAINED              = raftpb.Problem_DRAINED
 	Problem_DELETING             = raftpb.Problem_DELETING
-	Problem_DISK_MISSING         = raftpb.Problem_DISK_MISSING
 )
 
 // MemberInfo_State is the leader's replication state for the member in a [MemberInfo]: probing its

@@ -589,8 +589,7 @@ const (
 	// A deletion of the group has removed members, and has not finished. The member that was the
 	// leader then reports this, until the group is deleted or grows again.
 	Problem_DELETING Problem_Kind = 51
-	// The member has no Options.Dir, and its peers remember that it had a disk. It serves requests,
-	// but is not ready, so that a deployment stops before all data is only in memory.
+	// Only a member of 0.12 reports this: it runs in memory, and its peers remember its disk.
 	Problem_DISK_MISSING Problem_Kind = 52
 )
 

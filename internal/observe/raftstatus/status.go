@@ -29,7 +29,7 @@ func makesUnready(p *raftpb.Problem) bool {
 	case raftpb.Problem_NO_LEADER, raftpb.Problem_MACHINE_STALLED, raftpb.Problem_MACHINE_BEHIND,
 		raftpb.Problem_STORAGE_STALLED, raftpb.Problem_CATCHING_UP, raftpb.Problem_AWAITING_VOTE,
 		raftpb.Problem_REMOVED, raftpb.Problem_SUPERSEDED, raftpb.Problem_INCARNATION_REJECTED,
-		raftpb.Problem_OVERLOADED, raftpb.Problem_REPLICATION_STALLED, raftpb.Problem_DISK_MISSING:
+		raftpb.Problem_OVERLOADED, raftpb.Problem_REPLICATION_STALLED:
 		return true
 	}
 	return isOutvoted(p)
