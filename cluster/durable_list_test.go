@@ -117,7 +117,7 @@ func TestTheErrorsOfAListNameTheirCause(t *testing.T) {
 	})
 }
 
-// The upgrade from 0.11 relies on this to find the idle grains that would not start.
+// With this, a program finds the idle grains that would not start.
 func TestTheListNamesAFieldThatMayHaveMoved(t *testing.T) {
 	type address struct{ City, Zip string }
 	type customer struct{ Address address }

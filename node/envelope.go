@@ -92,14 +92,12 @@ type ResultChecksum struct {
 	// Program identifies the member's program. A different version of the program may return
 	// different results.
 	Program uint32
-	// First and Last are the indexes of the block. Only blocks with the same bounds are compared:
-	// a member of 0.11 lowers First by one if the block contains a retried command.
+	// First and Last are the indexes of the block. Only blocks with the same bounds are compared.
 	First, Last Index
 	Checksum    uint32
 	// Comparison, if it is not zero, is sent instead of a block's checksum. With the hash of a
 	// state, First, Last and Checksum then name the entries whose original results the sender has
-	// seen: those after Last, and Checksum entries before First. Otherwise, and from a member of
-	// 0.11, they are zero.
+	// seen: those after Last, and Checksum entries before First. Otherwise they are zero.
 	Comparison Comparison
 }
 

@@ -45,7 +45,6 @@ func TestTheDriversPartFollowsAnEmptyVerdict(t *testing.T) {
 	log := &memoLog{MemoryLog: given{}.log(t)}
 	_, err := log.startNode(t, Config{ID: 1}).Step(&DriverMemo{Data: []byte("abc")})
 	must(t, err)
-	// Release 0.11 reads the verdict, and ignores the rest.
 	const headerBytes, groupBytes = 19, 8
 	equal(t, "memo", hex.EncodeToString(log.memo[headerBytes+groupBytes:]),
 		"0000000000000000"+"00"+"00000000"+"0300"+"616263")

@@ -1716,7 +1716,7 @@ type SubscriptionStarted struct {
 	PreviousIndex uint64 `protobuf:"varint,1,opt,name=previous_index,json=previousIndex,proto3" json:"previous_index,omitempty"`
 	// As in Status. After a restore or a recovery, the group has a different id, and its indices mean
 	// different commands, so read its state again. Zero means that the member does not know the id
-	// yet. Always set: without it, a client of 0.11 skips the check of the group.
+	// yet. It is always set.
 	GroupId       *uint64 `protobuf:"fixed64,2,opt,name=group_id,json=groupId,proto3,oneof" json:"group_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2017,8 +2017,7 @@ type ChangeMembers struct {
 	// As in Propose.
 	Direct bool `protobuf:"varint,8,opt,name=direct,proto3" json:"direct,omitempty"`
 	// The change is a step in the deletion of the group. The leader's safety check then also counts
-	// voters with full disks or long round trips. Set both direct and group_id only in such a step: a
-	// leader of 0.11 infers a deletion from them.
+	// voters with full disks or long round trips.
 	DeletesGroup bool `protobuf:"varint,14,opt,name=deletes_group,json=deletesGroup,proto3" json:"deletes_group,omitempty"`
 	// As in Propose.
 	GroupId       uint64 `protobuf:"fixed64,15,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
@@ -2747,15 +2746,14 @@ type Status struct {
 	// The version of this member's state machine, and the version that all voters have reached.
 	Version      uint32 `protobuf:"varint,29,opt,name=version,proto3" json:"version,omitempty"`
 	GroupVersion uint32 `protobuf:"varint,30,opt,name=group_version,json=groupVersion,proto3" json:"group_version,omitempty"`
-	// The highest version that a command has needed. Members of older versions fail. Always set:
-	// without it, a peer of 0.11 stops balancing, and hands over to this member first.
+	// The highest version that a command has needed. Members of older versions fail. It is always
+	// set.
 	RequiredVersion *uint32 `protobuf:"varint,50,opt,name=required_version,json=requiredVersion,proto3,oneof" json:"required_version,omitempty"`
 	// The time that a command would get now, as far as this member knows: see Command.Time.
 	TimeUnixNano int64 `protobuf:"varint,51,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
 	// Distinguishes groups of the same name, for example after a recovery. 0: not known yet.
 	GroupId uint64 `protobuf:"fixed64,31,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	// As in Config.Priority: a member with -1 never leads. Always set: without it, a peer of 0.11
-	// assumes that this member knows no priorities.
+	// As in Config.Priority: a member with -1 never leads. It is always set.
 	Priority *int32 `protobuf:"zigzag32,60,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
 	// Why the member is unfit to lead, as human-readable text. Empty if it is fit.
 	UnfitReason string `protobuf:"bytes,61,opt,name=unfit_reason,json=unfitReason,proto3" json:"unfit_reason,omitempty"`

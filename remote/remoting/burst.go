@@ -4,8 +4,7 @@ import "example.com/raftactor/node"
 
 // A busy follower can forward many commands in one request, a burst, which the leader answers in
 // parts. [node.Receiver] promises a transport exactly one answer, so a raft actor uses bursts only
-// if its link asks for them. A leader announces in its heartbeats that it takes bursts. Members of
-// 0.11 neither announce nor send them over this transport.
+// if its link asks for them. A leader announces in its heartbeats that it takes bursts.
 
 // A burstReceiver is the inbox of a raft actor. A wrapper lacks the method, and therefore sees no
 // request with several answers.

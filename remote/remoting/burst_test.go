@@ -30,14 +30,6 @@ func (echo) Query([]byte) ([]byte, error) { return nil, nil }
 func (echo) Snapshot() (raft.View, error) { return raft.BytesView(nil), nil }
 func (echo) Restore(io.Reader) error      { return nil }
 
-// withoutBursts is the transport of 0.11, whose links do not ask for bursts.
-type withoutBursts struct{ node.Transport }
-
-func (w withoutBursts) Register(group string, id node.ID, inbox node.Receiver) (node.Link, error) {
-	link, err := w.Transport.Register(group, id, inbox)
-	return struct{ node.Link }{link}, err
-}
-
 // withWrappedInbox shows the transport only the documented methods of an inbox.
 type withWrappedInbox struct{ node.Transport }
 
@@ -59,10 +51,9 @@ func TestAFollowerForwardsBurstsIfBothMembersTakeThem(t *testing.T) {
 		transports  [2]node.Transport
 		wantsBursts bool
 	}{
-		"both-new":      {[2]node.Transport{leader, follower}, true},
-		"old-leader":    {[2]node.Transport{withoutBursts{leader}, follower}, false},
-		"old-follower":  {[2]node.Transport{leader, withoutBursts{follower}}, false},
-		"wrapped-inbox": {[2]node.Transport{withWrappedInbox{leader}, follower}, false},
+		"plain":            {[2]node.Transport{leader, follower}, true},
+		"wrapped-leader":   {[2]node.Transport{withWrappedInbox{leader}, follower}, false},
+		"wrapped-follower": {[2]node.Transport{leader, withWrappedInbox{follower}}, false},
 	} {
 		probe.Forwarded.Store(0)
 		client, applied := startEchoes(t, group, hosts, c.transports)

@@ -13,7 +13,7 @@ import (
 
 const (
 	processName = "raft-transport"
-	version     = 1 // a peer of 0.11 drops the packets of any other version
+	version     = 1 // a peer drops the packets of any other version
 	packetType  = "type.googleapis.com/raftactor.remoting.v1.Packet"
 	// packetBytesMax limits a received packet. It is above packetBytes, so that a later release can
 	// send larger packets.

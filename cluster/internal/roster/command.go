@@ -25,24 +25,12 @@ type Command struct {
 	Topics    *topics.Change `json:",omitzero"`
 }
 
-// CatalogVersion is the raftactor.Options.Version of the programs that know OpCatalog. Stored
-// groups and members of 0.11 require it.
-const CatalogVersion = 1
+// Version is the raftactor.Options.Version of the cluster's group. Stored groups require it.
+const Version = 2
 
-// TopicsVersion is the version of the programs that know OpTopics. Release 0.11 does not.
-const TopicsVersion = 2
-
-// MinVersion implements [raftactor.VersionedCommand]. Only OpCatalog and OpTopics need a version,
-// so release 0.11 can be a member until the group has stored a subscription.
-func (c Command) MinVersion() uint32 {
-	switch c.Op {
-	case OpCatalog:
-		return CatalogVersion
-	case OpTopics:
-		return TopicsVersion
-	}
-	return 0
-}
+// MinVersion implements [raftactor.VersionedCommand]. Each release that runs beside this one knows
+// all operations, so no command has to wait until a voter that is down reports its version.
+func (Command) MinVersion() uint32 { return 0 }
 
 // An Operation is the kind of a command. Its text is stored in the log.
 type Operation string

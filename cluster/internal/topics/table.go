@@ -30,7 +30,8 @@ type Subscription struct {
 	// Scope and Name are an actor's address and ID, or a grain's kind and identity.
 	Scope, Name string
 	// System is the ID of an actor's system. A later process at the same address reuses the IDs of
-	// actors, but has a different System. It is empty for a grain, and in a process of 0.11.
+	// actors, but has a different System. It is empty for a grain. A stored one may also be
+	// empty because its process ran release 0.11.
 	System string `json:",omitzero"`
 }
 

@@ -17,7 +17,7 @@ import (
 // a, b, c and a, losing zone a would lose the quorum, and with it all leases. The leader therefore
 // promotes and demotes members until each zone has less than half of the voters.
 //
-// The group's state has no field for the zone of a process, and members of 0.11 would reject a new
+// The group's state has no field for the zone of a process, and members of 0.12 would reject a new
 // field. Each process therefore reports its zone in its answers to probes.
 
 const (

@@ -21,18 +21,16 @@ type tillStatus struct {
 	ID                            uint64 `json:"id,string"`
 	Group, Role, Release          string
 	GroupVersion, RequiredVersion uint32
-	Unordered                     bool
 }
 
-// Release 0.11 takes a peer for a much older one if certain fields of its heartbeats or of its
-// status are absent. Each part shows one consequence that an upgrade must not have.
+// A member must not take a peer of the other release for a worse one. Each part shows one
+// consequence that an upgrade must not have.
 func TestTwoReleasesTreatEachOtherAsEquals(t *testing.T) {
 	programs := newTills(t).programs
 	programs.BuildAt(t, proceduretest.LastRelease, "oldctl", ".", "./cmd/raftctl")
 	programs.Build(t, "newctl", ".", "./cmd/raftctl")
 	for name, test := range map[string]func(*tills){
-		"order": expectOrder, "version": expectNoRequiredVersion, "balance": expectBalance,
-		"backup": expectBackup,
+		"version": expectNoRequiredVersion, "balance": expectBalance, "backup": expectBackup,
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := &tills{T: t, programs: programs}
@@ -42,34 +40,19 @@ func TestTwoReleasesTreatEachOtherAsEquals(t *testing.T) {
 	}
 }
 
-// expectOrder lets the old member judge heartbeat replies as the leader, and then heartbeats.
-func expectOrder(g *tills) {
-	g.startAll([]string{"old", "new", "new"})
-	for leader := range 2 {
-		g.ask(leader, "lead")
-		g.ask(leader, "crowd")
-		g.watch(func(s tillStatus) {
-			if s.Unordered {
-				g.Fatalf("got %+v under the leader %d, want the order of commands", s, leader+1)
-			}
-		})
-	}
-}
-
-// expectBackup wants a note about the old process, which does not report its closed groups, and a
-// backup that the old raftctl accepts.
+// expectBackup wants a backup of both releases that the old raftctl accepts.
 func expectBackup(g *tills) {
 	g.startAll([]string{"old", "new", "new"})
 	g.ask(1, "crowd")
-	dir, note := filepath.Join(g.TempDir(), "monday"), "not open at "+g.address(0)+" are missing"
+	dir := filepath.Join(g.TempDir(), "monday")
 	expect := func(want, ctl string, args ...string) {
 		out, err := exec.Command(g.programs.Path(ctl), args...).CombinedOutput()
 		if err != nil || !bytes.Contains(out, []byte(want)) {
 			g.Errorf("%s %q: got %v and\n%s\nwant success with %q", ctl, args, err, out, want)
 		}
 	}
-	expect(note, "newctl", "backup", "--all", dir, "--insecure", "--at", g.address(0))
-	expect(note, "newctl", "verify", dir)
+	expect(dir, "newctl", "backup", "--all", dir, "--insecure", "--at", g.address(0))
+	expect("intact", "newctl", "verify", dir)
 	expect("intact", "oldctl", "verify", dir)
 }
 

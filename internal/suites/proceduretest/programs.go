@@ -78,8 +78,7 @@ func (p Programs) BuildVariant(t *testing.T, name, variant, module, pkg string) 
 	}
 }
 
-// BuildAt is Build with today's source of the main package, and the rest as of a commit. It
-// sets the build tag oldrelease, with which the package can omit names that the commit lacks.
+// BuildAt is Build with today's source of the main package, and the rest as of a commit.
 func (p Programs) BuildAt(t *testing.T, commit, name, module, pkg string) {
 	t.Helper()
 	if p.isBuilt {
@@ -95,7 +94,7 @@ func (p Programs) BuildAt(t *testing.T, commit, name, module, pkg string) {
 	source := filepath.Join(release, module, pkg)
 	must(t, os.RemoveAll(source))
 	must(t, os.CopyFS(source, os.DirFS(filepath.Join(root, module, pkg))))
-	p.build(t, name, filepath.Join(release, module), pkg, "-tags=oldrelease")
+	p.build(t, name, filepath.Join(release, module), pkg)
 }
 
 // build runs go build. Its flags override the usual ones.

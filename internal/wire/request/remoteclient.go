@@ -12,7 +12,7 @@ import (
 // request early, so that the client can try a different member. A client in the member's own actor
 // system sends a [Request], whose field WaitsForLeader is false. A client in a different system
 // sends a protobuf message, which has no such field. The name of the sender marks these messages
-// instead, also for peers of 0.11.
+// instead.
 
 // RemoteClientName is the name from which delivery.RandomName makes the sender of a client's
 // messages to other actor systems. It is a part of the protocol, and must not change.

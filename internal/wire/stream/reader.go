@@ -18,8 +18,7 @@ import (
 
 const (
 	// FirstPartBytes is the size of a stream's first part. The first part is the reply to an
-	// ordinary request, which a client repeats when it is late. A client of 0.11 reads parts one at
-	// a time unless the first has this size.
+	// ordinary request, which a client repeats when it is late.
 	FirstPartBytes   = 64 << 10
 	firstWindowBytes = partsPerWindow * FirstPartBytes
 	// InflightMax limits the requests of a reader. Within one process, a few are enough.

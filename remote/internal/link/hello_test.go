@@ -10,11 +10,12 @@ import (
 	"example.com/raftactor/internal/observe/raftstatus"
 )
 
-func TestAHelloNamesItsReleaseAndNeedsFragments(t *testing.T) {
+func TestAHelloNamesItsReleaseAndAnOldOneIsRefused(t *testing.T) {
 	s := startSystem(t, func(*Config) {})
-	for acceptsFragments, want := range map[bool]string{
-		true:  raftstatus.Release + " <nil>",
-		false: "runs raftactor 0.3 or earlier: upgrade it to " + raftstatus.LastRelease,
+	for release, want := range map[string]string{
+		raftstatus.LastRelease: raftstatus.Release + " <nil>",
+		"1.0":                  raftstatus.Release + " <nil>",
+		"":                     "upgrade it to " + raftstatus.LastRelease + " first",
 	} {
 		near, far := net.Pipe()
 		defer near.Close()
@@ -22,7 +23,7 @@ func TestAHelloNamesItsReleaseAndNeedsFragments(t *testing.T) {
 		activity := &Activity{Conn: far}
 		s.Accept(activity, activity, Identity{}, func() {})
 		c, h := s.newConn(near, nil, Identity{}), s.hello(clientConn, "")
-		h.process, h.release, h.acceptsFragments = 2, "", acceptsFragments
+		h.process, h.release = 2, release
 		if err := c.sendHello(h, nil); err != nil {
 			t.Fatal(err)
 		}

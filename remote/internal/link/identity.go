@@ -28,8 +28,9 @@ func (t *Transport) checkPeer(h *hello, id Identity) error {
 		return refuse("%s has versions %d to %d of the protocol, and %s has %d to %d: upgrade "+
 			"one of them",
 			name, h.versionMin, h.versionMax, t.cfg.System, versionMin, versionMax)
-	case !h.acceptsFragments:
-		return refuse("%s runs raftactor 0.3 or earlier: %s", name, raftstatus.UpgradeRemedy)
+	case raftstatus.CompareReleases(h.release, raftstatus.LastRelease) < 0:
+		return refuse("%s runs a raftactor before %s: %s", name, raftstatus.LastRelease,
+			raftstatus.UpgradeRemedy)
 	case h.cluster != t.cfg.Cluster:
 		return refuse("%s belongs to cluster %q, and %s to cluster %q: check ClusterID and the "+
 			"certificates",

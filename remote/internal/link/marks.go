@@ -12,7 +12,7 @@ type mark struct {
 }
 
 func (c *coder) mark(m *mark) {
-	var reserved int64 // peers of 0.11 expect the other fields after it
+	var reserved int64 // the other fields keep their places
 	c.size(&reserved)
 	c.size(&m.offset)
 	c.size(&m.sentAt)

@@ -107,7 +107,7 @@ func TestAWindowGrowsWithTheBandwidth(t *testing.T) {
 
 func TestAFullWindowHoldsOnlyFloodsUntilTheirEcho(t *testing.T) {
 	c := &conn{t: new(Transport), queue: newQueue(1 << 20), window: bufferedRoute{}.newWindow()}
-	c.remote = hello{frameBytesMax: FrameBytesMin, acceptsFragments: true}
+	c.remote = hello{frameBytesMax: FrameBytesMin}
 	c.window.bytesMax = windowBytesMin
 	w, peer := writer{conn: c, pace: newPace(nil)}, &conn{t: c.t, queue: newQueue(1)}
 	send := func(group string, count, bytes int) (sentBytes int) {

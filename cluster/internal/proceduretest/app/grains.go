@@ -3,21 +3,15 @@ package main
 import (
 	"context"
 	"errors"
-	"net"
-	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
-	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
-	"example.com/raftactor/internal/observe/raftstatus"
-	raftremote "example.com/raftactor/remote"
 )
 
 const kind = "List"
@@ -53,36 +47,16 @@ func (g *listGrain) Receive(ctx actor.Context) {
 type grains struct{ cluster *cluster.Cluster }
 
 func startGrains(system *actor.ActorSystem, o raftactor.Options) (grains, error) {
-	var remoting *remote.Config
-	if raftstatus.Release == "0.11" { // the last release needs more lines to share its port
-		var err error
-		if remoting, err = sharePort(&o); err != nil {
-			return grains{}, err
-		}
-	}
 	provider, err := raftcluster.New(raftcluster.Options{Raft: o, Durable: []string{kind}})
 	if err != nil {
 		return grains{}, err
 	}
 	props := actor.PropsFromProducer(func() actor.Actor { return &listGrain{} })
 	lists := cluster.NewKind(kind, props)
-	c := cluster.New(system, cluster.Configure("bank", nil, nil, remoting,
+	c := cluster.New(system, cluster.Configure("bank", nil, nil, nil,
 		cluster.WithKinds(lists), cluster.WithRequestTimeout(requestTimeout), provider.Configure))
 	c.StartMember()
 	return grains{c}, nil
-}
-
-func sharePort(o *raftactor.Options) (*remote.Config, error) {
-	files, err := raftremote.LoadTLS(o.TLS+".crt", o.TLS+".key", filepath.Dir(o.TLS)+"/ca.crt")
-	if err != nil {
-		return nil, err
-	}
-	host, port, _ := net.SplitHostPort(o.Listen)
-	number, _ := strconv.Atoi(port)
-	o.Remote, err = raftremote.New(
-		raftremote.Config{Listen: o.Listen, Advertise: o.Address, TLS: files})
-	o.Address, o.Listen, o.TLS = "", "", ""
-	return remote.Configure(host, number), err
 }
 
 func (g grains) append(_ context.Context, key, entry string) error {
