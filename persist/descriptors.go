@@ -4,6 +4,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"example.com/raftactor/internal/platform/descriptors"
 	"example.com/raftactor/persist/internal/vfs"
 )
@@ -18,12 +20,9 @@ type retryingVolume struct {
 	vfs.Volume
 	// store is nil during the recovery, which returns the error to the caller of Open.
 	store atomic.Pointer[Store]
-	// warnedAt is the time of the last warning, or nil.
-	warnedAt atomic.Pointer[time.Time]
+	// warning throttles the warnings about a wait.
+	warning rate.Sometimes
 }
-
-// descriptorWarningInterval is the time between two warnings.
-const descriptorWarningInterval = time.Minute
 
 // withDescriptorRetries returns a file system that waits for descriptors after begin has been
 // called. A file system that is not a [vfs.Volume], such as a simulated one, is returned unchanged.
@@ -32,7 +31,7 @@ func withDescriptorRetries(fs vfs.FS) (_ vfs.FS, begin func(*Store)) {
 	if !isShared {
 		return fs, func(*Store) {}
 	}
-	v := &retryingVolume{Volume: volume}
+	v := &retryingVolume{Volume: volume, warning: rate.Sometimes{Interval: time.Minute}}
 	return v, v.store.Store
 }
 
@@ -67,10 +66,8 @@ func (v *retryingVolume) mayWait() bool {
 	if s == nil || s.isEnding() {
 		return false
 	}
-	last := v.warnedAt.Load()
-	isDue := last == nil || time.Since(*last) > descriptorWarningInterval
-	if isDue && v.warnedAt.CompareAndSwap(last, new(time.Now())) {
+	v.warning.Do(func() {
 		s.logger.Warn("too many open files: the store waits for a free descriptor", "dir", s.dir)
-	}
+	})
 	return true
 }

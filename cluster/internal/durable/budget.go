@@ -1,8 +1,6 @@
 package durable
 
 import (
-	"time"
-
 	"example.com/raftactor/cluster/internal/durable/store"
 	"example.com/raftactor/cluster/internal/durable/wire"
 )
@@ -21,8 +19,6 @@ const (
 	// The processes of a partition's other replicas lead partitions too, and may have as many
 	// writes in flight as this one. So concurrentWriters processes share the space that is left.
 	concurrentWriters = 3
-	// refusalLogPause is the time between two log records about turns that lack space.
-	refusalLogPause = time.Minute
 )
 
 // A shortageError is the reason why a process has no space for a turn or a replica.
@@ -150,10 +146,8 @@ func (s *Service) uncommittedBytes() (bytes int64) {
 // logRefusal logs a turn that lacks space, unless it has logged one recently. A shortage discards
 // thousands of turns, and their callers and the status already have the cause.
 func (s *Service) logRefusal(g *grain, err error) {
-	now, last := time.Now(), s.refusalLoggedAt.Load()
-	if (last == nil || now.Sub(*last) >= refusalLogPause) &&
-		s.refusalLoggedAt.CompareAndSwap(last, &now) {
+	s.refusalWarning.Do(func() {
 		s.Logger.Warn("turns of durable grains are discarded for lack of space",
 			"kind", g.Kind, "identity", g.Identity, "error", err)
-	}
+	})
 }

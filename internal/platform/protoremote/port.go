@@ -6,10 +6,12 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"time"
 	"weak"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
+	"golang.org/x/time/rate"
 	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/internal/platform/persystem"
@@ -31,8 +33,8 @@ type Port struct {
 	// the batch of a topic, and reports whether the rest is to be delivered.
 	Trim atomic.Pointer[func(container proto.Message) bool]
 
-	// lastWarning is the time of the last warning about an unknown type, in Unix nanoseconds.
-	lastWarning atomic.Int64
+	// warning throttles the warnings about the faults of peers, such as an unknown type.
+	warning rate.Sometimes
 }
 
 // A Guard protects the library's actors from the senders that lack the rights of a member.
@@ -64,7 +66,7 @@ var ErrNoCertificate = errors.New("the members have TLS, but the sender has show
 var allPorts sync.Map
 
 var ports = persystem.NewSlot(func(system *actor.ActorSystem) *Port {
-	p := &Port{system: system}
+	p := &Port{system: system, warning: rate.Sometimes{Interval: time.Second}}
 	key := weak.Make(p)
 	allPorts.Store(key, true)
 	runtime.AddCleanup(p, func(key weak.Pointer[Port]) { allPorts.Delete(key) }, key)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
@@ -23,9 +22,6 @@ type UnknownReceiver interface {
 	// ReceiveUnknown must not block. The envelope has no message, and reason names the type.
 	ReceiveUnknown(envelope *actor.MessageEnvelope, reason string)
 }
-
-// warningInterval is the minimum time between two warnings of a port.
-const warningInterval = time.Second
 
 // divertUnknown takes the messages that remoting cannot decode away from their receivers.
 func (s *inboundStream) divertUnknown(batch *remote.MessageBatch) {
@@ -131,8 +127,7 @@ func (s *inboundStream) warn(message string, args ...any) {
 	if s.port == nil {
 		return
 	}
-	last, now := s.port.lastWarning.Load(), time.Now().UnixNano()
-	if now-last >= int64(warningInterval) && s.port.lastWarning.CompareAndSwap(last, now) {
+	s.port.warning.Do(func() {
 		s.port.system.Logger().Warn(message, append(args, "from", s.from)...)
-	}
+	})
 }

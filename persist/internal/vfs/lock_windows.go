@@ -26,7 +26,8 @@ func unlock(f *os.File) error {
 }
 
 // lockedByte returns the offset 2^62. No other handle can read or write a locked byte, so the
-// locked byte lies far beyond the content of the file.
+// locked byte lies far beyond the content of the file. The library gofrs/flock locks byte 0, so a
+// process that used it would not exclude a process of an earlier release.
 func lockedByte() *windows.Overlapped { return &windows.Overlapped{OffsetHigh: 1 << 30} }
 
 // control runs a system call. If the file is closed meanwhile, it keeps its handle until the call
