@@ -71,7 +71,7 @@ func (n *Node) contradict(m Message, format string, args ...any) {
 // index 0, at which all logs match.
 func (n *Node) reportContradiction(m Message) {
 	n.reportViolation(m, ConflictingEntry, "%s", n.contradiction.detail)
-	send(n, AppendEntriesReply{Header: n.replyTo(m), Commit: n.commit})
+	n.send(AppendEntriesReply{Header: n.replyTo(m), Commit: n.commit})
 }
 
 // onContradicted handles a follower's report that the leader's log contradicts the follower's
@@ -93,6 +93,6 @@ func (n *Node) onCommitBeyondLog(m Message, commit Index) {
 	n.reportViolation(m, ConflictingEntry,
 		"has committed index %d, but the leader's log ends at %d", commit, n.last())
 	if _, ok := m.(*HeartbeatReply); ok { // only after a heartbeat: answering other replies could loop
-		send(n, AppendEntries{Header: n.replyTo(m), PrevIndex: n.last(), PrevTerm: n.lastTerm()})
+		n.send(AppendEntries{Header: n.replyTo(m), PrevIndex: n.last(), PrevTerm: n.lastTerm()})
 	}
 }

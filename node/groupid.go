@@ -48,7 +48,7 @@ func (n *Node) acceptGroup(m Message) bool {
 			if !n.isKnownPeer(h.To) {
 				h.Group = group ^ 2 | 1 // a false id, which keeps the real one secret
 			}
-			send(n, HeartbeatReply{Header: h})
+			n.send(HeartbeatReply{Header: h})
 		}
 		return false
 	}

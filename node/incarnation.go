@@ -78,13 +78,13 @@ func (n *Node) renewIncarnation(peer ID, reason string) {
 	n.incarnation = Incarnation(n.rng.next() | 1)
 	n.wrote("the incarnation", n.log.SetIncarnation(n.incarnation))
 	n.becomeFollower(n.hardState.Term, None)
-	emit(n, StorageOutdated{Peer: peer, Reason: reason})
+	n.emit(StorageOutdated{Peer: peer, Reason: reason})
 }
 
 // reportIncarnationMismatch reports that the sender expects a different incarnation, once per term.
 func (n *Node) reportIncarnationMismatch(sender *Header) {
 	if sender.Term != n.mismatchTerm {
 		n.mismatchTerm = sender.Term
-		emit(n, IncarnationMismatch{By: sender.From})
+		n.emit(IncarnationMismatch{By: sender.From})
 	}
 }

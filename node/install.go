@@ -17,9 +17,9 @@ func (n *Node) startSnapshot(p *progress) {
 	meta := n.log.Snapshot()
 	p.enter(snapshotting, p.next)
 	p.snapshot = meta.Index
-	emit(n, SendSnapshot{
+	n.emit(SendSnapshot{
 		To:      p.id,
-		Message: stored(n, InstallSnapshot{Header: n.header(p.id, p.incarnation), Meta: meta}),
+		Message: n.out.stored(InstallSnapshot{Header: n.header(p.id, p.incarnation), Meta: meta}),
 	})
 }
 
@@ -62,7 +62,7 @@ func (n *Node) answerIfCovered(m *InstallSnapshot) bool {
 }
 
 func (n *Node) replyInstalled(m *InstallSnapshot) {
-	sendAfterSync(n, InstallSnapshotReply{Header: n.replyTo(m), Match: n.commit})
+	n.sendAfterSync(InstallSnapshotReply{Header: n.replyTo(m), Match: n.commit})
 }
 
 // snapshotReceived installs a snapshot. The snapshot contains only committed entries, so its sender

@@ -93,7 +93,7 @@ func (n *Node) acceptStart(m Message) bool {
 	}
 	switch m := m.(type) {
 	case *PreVote:
-		send(n, PreVoteReply{Header: n.replyTo(m), Round: m.Round})
+		n.send(PreVoteReply{Header: n.replyTo(m), Round: m.Round})
 	case *HeartbeatReply:
 		if m.Round != 0 && n.peerIncarnation(h.From) == 0 { // heartbeats to this peer lack ToStart
 			n.sendHeader(n.replyTo(m))
@@ -137,5 +137,5 @@ func (n *Node) announceStart(leader *Header) {
 // a reply without a term, so the receiver neither counts nor answers it.
 func (n *Node) sendHeader(h Header) {
 	h.Term = 0
-	send(n, HeartbeatReply{Header: h})
+	n.send(HeartbeatReply{Header: h})
 }

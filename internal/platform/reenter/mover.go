@@ -18,7 +18,7 @@ type Mover interface {
 }
 
 // announce returns a function that calls a callback, and then reports that to the instance's Mover.
-func announce[T any](i *Instance, callback func(T, error)) func(T, error) {
+func (i *Instance) announce[T any](callback func(T, error)) func(T, error) {
 	done := i.mover.ExpectCallback()
 	forget := context.AfterFunc(i.life, done)
 	return func(result T, err error) {

@@ -40,7 +40,7 @@ func finishUnordered(t *testing.T, order []int, burst int, options []actor.Props
 			return
 		}
 		finish, _ := UnorderedCallback(ctx, func(n *int, _ error) {
-			if got = append(got, *n); ctx.Message() != *n || Outcome[*int](Of(ctx)) != n {
+			if got = append(got, *n); ctx.Message() != *n || Of(ctx).Outcome[*int]() != n {
 				t.Errorf("callback %d has the message %v, or a wrong Outcome", *n, ctx.Message())
 			}
 		})

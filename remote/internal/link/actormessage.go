@@ -30,10 +30,10 @@ const (
 )
 
 func (c *coder) actorMessage(m *actorMessage) {
-	uvarint(c, &m.kind)
+	c.uvarint(&m.kind)
 	c.string(&m.to)
 	c.string(&m.from)
-	uvarint(c, &m.requestID)
+	c.uvarint(&m.requestID)
 	c.string(&m.name)
 	c.bytes(&m.data)
 	if c.decodes || len(m.headers) > 0 {

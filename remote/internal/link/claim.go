@@ -23,8 +23,8 @@ type claim struct {
 
 func (c *coder) claim(cl *claim) {
 	c.string(&cl.group)
-	uvarint(c, &cl.from)
-	uvarint(c, &cl.to)
+	c.uvarint(&cl.from)
+	c.uvarint(&cl.to)
 	c.string(&cl.proof)
 	c.bool(&cl.wantsReply)
 }

@@ -126,8 +126,8 @@ func TestNewerPeersAreUnderstood(t *testing.T) {
 	f.encodePart(partEnvelope, func() {
 		group, id := "g", node.ID(1)
 		f.string(&group)
-		uvarint(f, &id)
-		uvarint(f, &id)
+		f.uvarint(&id)
+		f.uvarint(&id)
 		f.encodePart(50, func() { f.data = append(f.data, "a new kind of message"...) })
 		f.encodePart(8, func() {
 			f.message(&node.HeartbeatReply{Round: 3, Commit: 4})

@@ -35,7 +35,7 @@ type fragment struct {
 }
 
 func (c *coder) fragment(f *fragment) {
-	uvarint(c, &f.class)
+	c.uvarint(&f.class)
 	c.bool(&f.isLast)
 	c.bytes(&f.data)
 }
