@@ -63,6 +63,10 @@ func (p *Process) Restart(options ...actor.ConfigOption) {
 	edges.ClockError.Store(int64(p.clockError))
 }
 
+// UseDefaultSegments gives the stores that the process opens until its next Restart the size of
+// segments that users have. A new segment costs several syncs, which matters on a slow disk.
+func (p *Process) UseDefaultSegments() { persystem.EdgesOf(p.System).SegmentBytes = 0 }
+
 // Kill ends the process as kill -9 does, as far as others can see: its connections are closed, and
 // it can neither make new ones nor change its store. The test still closes its members.
 func (p *Process) Kill() { p.world.network.kill(p.run) }

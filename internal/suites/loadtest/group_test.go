@@ -54,6 +54,9 @@ func startGroup(t *testing.T, w *simtest.World, r row) *group {
 		if wan := 2 * (r.roundTrip + r.sync); wan > simtest.ElectionTimeout { // as the manual says
 			limits.ElectionTimeout, p.Options.PeerTimeout = wan, 2*wan
 		}
+		if r.sync > 0 {
+			p.UseDefaultSegments()
+		}
 		v, err := raftactor.Open(p.System, "load", p.Options, g.apply)
 		must(t, err)
 		g.members = append(g.members, newSite(p, v))

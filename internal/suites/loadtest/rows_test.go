@@ -144,7 +144,7 @@ func extremeRows() (rows []row) {
 		{load: burst(1000), cost: free, roundTrip: far, timeout: 500 * ms, succeededMin: 1000},
 		{load: steady, cost: free, roundTrip: far, timeout: 500 * ms, succeededMin: 900},
 		{load: burst(4000), cost: free, sync: 200 * ms, succeededMin: 4000},
-		{load: burst(30_000), cost: free, sync: 200 * ms, succeededMin: 8000, unknownMax: 1},
+		{load: burst(30_000), cost: free, sync: 200 * ms, succeededMin: 30_000},
 		{load: steady, cost: free, sync: 400 * ms, succeededMin: 900},
 		{load: burst(4800), cost: each(5 * ms), senders: 8, succeededMin: 700, unknownMax: 35},
 		{load: stream(200, 15*sec), cost: uniform, senders: 2, succeededMin: 1600, unknownMax: 4},
