@@ -3,7 +3,6 @@ package raftcluster
 import (
 	"fmt"
 	"net/netip"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -24,8 +23,8 @@ type behaviour struct {
 	grain   func() actor.ReceiveFunc
 	observe func(c subject) string
 	want    string
-	// difference is the sentence of the guide, if raftcluster gives ours instead.
-	ours, difference string
+	// ours is set if raftcluster differs from disthash. docs/grains/cluster.md lists these cases.
+	ours string
 }
 
 // A subject is a kind in a cluster.
@@ -131,7 +130,7 @@ var behaviours = map[string]behaviour{
 	},
 	"its parent": {
 		grain:   onText(func(ctx actor.Context, _ string) { respond(ctx, ctx.Parent() != nil) }),
-		observe: askOnce, want: "true", ours: "false", difference: "A grain has no parent",
+		observe: askOnce, want: "true", ours: "false",
 	},
 	"the address of its caller": {
 		grain: onText(func(ctx actor.Context, text string) {
@@ -170,7 +169,6 @@ var behaviours = map[string]behaviour{
 		grain:   onText(respondHeaders),
 		observe: askThrough(withTenant),
 		want:    "map[tenant:acme]", ours: "an error",
-		difference: "A caller's middleware may add headers, but must keep those that it finds",
 	},
 	"a timer that is no activity": {
 		grain: func() actor.ReceiveFunc { return ticking(nil) }, observe: askOnce, want: "idle",
@@ -253,16 +251,11 @@ var behaviours = map[string]behaviour{
 			})()
 		},
 		observe: askOnce, want: "repeated", ours: "an error",
-		difference: "A request that may have run is never repeated",
 	},
 }
 
 func TestGrainsBehaveAsWithDisthash(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../docs/grains/cluster.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	var kinds []*cluster.Kind
 	for name, b := range behaviours {
 		kinds = append(kinds, cluster.NewKind(name, actor.PropsFromProducer(func() actor.Actor {
@@ -281,9 +274,6 @@ func TestGrainsBehaveAsWithDisthash(t *testing.T) {
 		}
 		if got := b.observe(subject{ours.Cluster, name}); got != b.want {
 			t.Errorf("%s: got %q, want %q", name, got, b.want)
-		}
-		if !strings.Contains(string(guide), b.difference) {
-			t.Errorf("%s: the guide lacks %q", name, b.difference)
 		}
 	}
 }

@@ -18,12 +18,11 @@ import (
 	"example.com/raftactor"
 )
 
-// A drill is the group of the guide, with TLS and disks, in which one row of "What if" happens.
-// Members 1 to 3 are founders.
+// A drill is the group of the guide, with TLS and disks, in which one event of TestWhatIf
+// happens. Members 1 to 3 are founders.
 type drill struct {
 	*testing.T
 	dir          string
-	remedy       string // the last cell of the row
 	options      map[int]*raftactor.Options
 	members      map[int]*list
 	acknowledged []string
@@ -32,11 +31,9 @@ type drill struct {
 	seen strings.Builder // log records, problems and errors; guarded by mu
 }
 
-var quoted = regexp.MustCompile("`([^`]+)`")
-
-func newDrill(t *testing.T, remedy string) *drill {
+func newDrill(t *testing.T) *drill {
 	d := &drill{
-		T: t, dir: t.TempDir(), remedy: remedy,
+		T: t, dir: t.TempDir(),
 		options: map[int]*raftactor.Options{}, members: map[int]*list{},
 	}
 	d.run("certs certs db1 db2 db3 db4")
@@ -145,14 +142,6 @@ func (d *drill) run(command string) {
 	if code, stdout, stderr := ctl(d.arguments(command)...); code != exitOK {
 		d.Fatalf("%s: got code %d\n%s%s", command, code, stdout, stderr)
 	}
-}
-
-// runRemedy runs the command of the row.
-func (d *drill) runRemedy() {
-	d.Helper()
-	_, command, _ := strings.Cut(d.remedy, "`go tool raftctl ")
-	command, _, _ = strings.Cut(command, "`")
-	d.run(command)
 }
 
 func (d *drill) await(what string, holds func() bool) {

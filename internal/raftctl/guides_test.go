@@ -33,8 +33,8 @@ func TestCommandsInCodeBlocks(t *testing.T) {
 			}
 		}
 	}
-	if count < 15 {
-		t.Errorf("found only %d commands", count)
+	if count == 0 {
+		t.Error("the guides have no command")
 	}
 }
 

@@ -20,34 +20,18 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// Each event in the table "What if" happens, and shows its signs. After its remedy, the group is
-// healthy and has its data.
+// Each event that an operator must expect happens, and shows its signs. After its remedy, the group
+// is healthy and has its data. docs/operating/troubleshooting.md describes them for operators.
 func TestWhatIf(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	guide, err := os.ReadFile("../../docs/operating/troubleshooting.md")
-	must(t, err)
-	_, table, _ := strings.Cut(string(guide), "|---|---|---|\n")
-	table, _, _ = strings.Cut(table, "\n\n")
-	rows := strings.Split(table, "\n")
-	if len(rows) != len(drills) {
-		t.Errorf("the table has %d rows, and there are %d drills", len(rows), len(drills))
-	}
-	for _, row := range rows {
-		cells := strings.Split(row, "|")
-		event := strings.TrimSpace(cells[1])
+	for event, happen := range drills {
 		t.Run(event, func(t *testing.T) {
-			if drills[event] == nil {
-				t.Fatal("the row has no drill")
-			}
 			if event == "A disk is broken." && !proctest.IsAlone(t) { // the limit is for the process
 				return
 			}
 			simulate(t, func(t *testing.T) {
-				d := newDrill(t, cells[3])
-				drills[event](d)
-				for _, sign := range quoted.FindAllStringSubmatch(cells[2], -1) {
-					d.observe(sign[1])
-				}
+				d := newDrill(t)
+				happen(d)
 				d.propose("afterwards")
 				d.expectData()
 			})
@@ -60,6 +44,7 @@ var drills = map[string]func(*drill){
 		d.stop(3)
 		d.propose("meanwhile")
 		d.observe("VOTER_SILENT")
+		d.observe("the peer's process has ended")
 		d.start(3)
 	},
 	"A host is lost.": func(d *drill) {
@@ -71,14 +56,14 @@ var drills = map[string]func(*drill){
 		d.propose("meanwhile")
 		d.observe("VOTER_SILENT")
 		d.observe("peer is unreachable")
-		d.runRemedy()
+		d.run("members remove 3 --at db1:7001 --group bank --tls certs/db1")
 		d.join(4)
 	},
 	"The quorum is lost for good.": func(d *drill) {
 		d.lose(2, 3)
 		d.observe("NO_LEADER")
 		d.stop(1)
-		d.runRemedy()
+		d.run("recover data --group bank --yes --tls certs/db1")
 		d.start(1, 2, 3)
 	},
 	"A disk is full.":                    fillDisks,
@@ -87,7 +72,8 @@ var drills = map[string]func(*drill){
 	"A disk is slow.":                    stallDisk,
 	"A disk is corrupted.": func(d *drill) {
 		d.damage(1, "second")
-		d.runRemedy()
+		d.observe("is damaged at offset")
+		d.run("wal repair data --yes")
 		d.start(1)
 	},
 	"The disks of a quorum, or of all, are corrupted.": func(d *drill) {
@@ -96,7 +82,7 @@ var drills = map[string]func(*drill){
 		for k, command := range d.acknowledged[:3] {
 			d.damage(k+1, command)
 		}
-		d.runRemedy()
+		d.run("recover data data2 data3 --group bank --into salvaged --yes")
 		d.options[1].Dir = filepath.Join(d.dir, "salvaged")
 		d.options[2].Dir, d.options[3].Dir = d.TempDir(), d.TempDir()
 		d.start(1, 2, 3)
@@ -107,6 +93,7 @@ var drills = map[string]func(*drill){
 		d.start(3)
 		d.observe("INCARNATION_REJECTED")
 		d.start(2)
+		d.observe("the group expects the former storage")
 	},
 	"Hosts have new addresses.": func(d *drill) {
 		d.stop(1, 2, 3)
@@ -119,7 +106,7 @@ var drills = map[string]func(*drill){
 		ageCertificate(d)
 		d.observe("expires at")
 		d.observe("TRANSPORT")
-		d.runRemedy()
+		d.run("certs certs db1")
 	},
 	"A member was removed by mistake.": func(d *drill) {
 		must(d.T, d.members[1].Remove(withDeadline(d.T), 3))
@@ -135,13 +122,13 @@ var drills = map[string]func(*drill){
 			d.observe("UPGRADING")
 		}
 		d.expectData()
-		d.runRemedy()
+		d.run("status --at db1:7001 --group bank --tls certs/client")
 	},
 	"An old state is needed.": func(d *drill) {
 		d.run("backup bank.backup --at db1:7001 --group bank --tls certs/db1")
 		propose(d.T, d.members[1], "a mistake")
 		d.lose(1, 2, 3)
-		d.runRemedy()
+		d.run("restore bank.backup restored")
 		d.options[1].Dir = filepath.Join(d.dir, "restored")
 		d.start(1, 2, 3)
 	},
@@ -166,6 +153,7 @@ func fillDisks(d *drill) {
 		}
 	}
 	d.observe("DISK_FULL")
+	d.observe("the disk is full")
 }
 
 func holdState(d *drill) {
@@ -179,6 +167,7 @@ func holdState(d *drill) {
 	<-holding
 	d.propose("meanwhile")
 	d.observe("MACHINE_STALLED")
+	d.observe("machine stalled")
 }
 
 func stallDisk(d *drill) {

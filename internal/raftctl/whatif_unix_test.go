@@ -19,4 +19,6 @@ func breakDisks(d *drill) {
 	d.stop(1, 2, 3)
 	must(d.T, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &limit))
 	d.start(1, 2, 3)
+	d.observe("snapshot failed")
+	d.observe("the store has failed")
 }

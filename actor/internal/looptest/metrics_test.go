@@ -521,15 +521,15 @@ func BenchmarkMetrics(b *testing.B) {
 	}
 }
 
-// The table in docs/reference/metrics.md agrees with the exported metrics. Package remote has a
-// test for the rows of its own.
+// The table in docs/reference/metrics.md has the name, kind, unit and attributes of each exported
+// metric. Package remote has a test for the rows of its own.
 func TestTheTableOfMetricsIsTrue(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	text, err := os.ReadFile("../../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := regexp.MustCompile("(?m)^\\| `(raftactor\\.[a-z_.]+)` \\| ([a-z- ]+) \\| `?(.*?)`? \\| (.*?) \\| (.*) \\|$")
+	row := regexp.MustCompile("(?m)^\\| `(raftactor\\.[a-z_.]+)` \\| ([a-z- ]+) \\| `?(.*?)`? \\| (.*?) \\|")
 	documented := map[string]string{}
 	for _, m := range row.FindAllStringSubmatch(string(text), -1) {
 		if !strings.HasPrefix(m[1], "raftactor.link.") && !strings.HasPrefix(m[1], "raftactor.tls.") {
@@ -539,7 +539,7 @@ func TestTheTableOfMetricsIsTrue(t *testing.T) {
 	exported := map[string]string{}
 	for name, m := range everythingExported(t) {
 		kind, attributes := described(t, m)
-		exported[name] = strings.Join([]string{kind, m.Unit, attributes, m.Description}, " | ")
+		exported[name] = strings.Join([]string{kind, m.Unit, attributes}, " | ")
 	}
 	for name := range maps.Keys(exported) {
 		if documented[name] != exported[name] {

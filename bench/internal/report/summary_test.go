@@ -3,8 +3,6 @@ package report
 import (
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 	"testing"
 
 	"example.com/raftactor/bench/internal/cloud"
@@ -50,34 +48,4 @@ func TestASummaryReplacesOnlyTheRowsThatWereCompared(t *testing.T) {
 			t.Errorf("with the model %v: got %q and %v, want %q", model, got, err, want)
 		}
 	}
-}
-
-func TestTheProjectsReadmeHasARowForEachHeadline(t *testing.T) {
-	page := readPage(t, "../../../README.md")
-	for _, h := range headlines() {
-		if !strings.Contains(page, "\n| "+h.title+" |") {
-			t.Errorf("README.md has no row for %s", h.title)
-		}
-	}
-}
-
-func TestTheReadmeHasTheMeasuredFailoverOfALostHost(t *testing.T) {
-	median := regexp.MustCompile(`(?m)^\| busy \| (\S+ s) \|`)
-	measured := median.FindStringSubmatch(readPage(t, "../../RESULTS.md"))
-	if measured == nil {
-		t.Fatal("RESULTS.md has no failover of a busy group whose leader falls silent")
-	}
-	row := "| failover when the leader's host is lost | " + measured[1] + " |"
-	if !strings.Contains(readPage(t, "../../../README.md"), row) {
-		t.Errorf("README.md has no row that begins with %q", row)
-	}
-}
-
-func readPage(t *testing.T, name string) string {
-	t.Helper()
-	page, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(page)
 }

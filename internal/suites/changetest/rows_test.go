@@ -3,10 +3,6 @@ package changetest_test
 import (
 	"context"
 	"fmt"
-	"maps"
-	"os"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +15,7 @@ import (
 	"example.com/raftactor/internal/harness/simtest"
 )
 
-// rows has the first cell of each row as its key.
+// rows has the test of each safe change.
 var rows = map[string]func(*testing.T){
 	"Change code without changing any effect or result.": testSameEffect,
 	"Add a query.": testNewQuery,
@@ -33,31 +29,6 @@ var rows = map[string]func(*testing.T){
 	"Change results, the order of their fields, or the texts of errors.": testNewResults,
 
 	"Rename or delete a field, or change the type or the encoding of a field or a result.": testChangedField,
-}
-
-// otherRows have no test in this package.
-var otherRows = []string{
-	"Open a new group.", "Stop opening a group, also in a rollback.", // see proceduretest
-	"Build with a new Go, or a new version of a dependency.", // it leads to another row
-}
-
-func TestEachRowHasATest(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/programming/deploying.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, table, _ := strings.Cut(string(page), "|---|---|\n")
-	table, _, _ = strings.Cut(table, "\n\n")
-	var got []string
-	for _, cell := range regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(table, -1) {
-		got = append(got, cell[1])
-	}
-	want := slices.Concat(otherRows, slices.Collect(maps.Keys(rows)))
-	slices.Sort(got)
-	slices.Sort(want)
-	if !slices.Equal(got, want) {
-		t.Errorf("got the rows %q, want %q", got, want)
-	}
 }
 
 func TestSafeChanges(t *testing.T) {

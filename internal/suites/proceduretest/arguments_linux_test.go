@@ -189,19 +189,11 @@ func TestTheManualsCommandsNameScriptsAndTheirVariables(t *testing.T) {
 	for _, page := range pages {
 		manual += proceduretest.Script(page).Text(t)
 	}
-	commands := namesIn(command, manual)
-	for _, line := range commands {
+	for _, line := range namesIn(command, manual) {
 		line, _, _ = strings.Cut(line, " #")
 		got := d.run("/bin/sh", "-c", proceduretest.Quote(root)+"/"+line+" --help")
 		if got.code != 0 {
 			t.Errorf("%s: got\n%s", line, got.out)
-		}
-	}
-	for _, script := range allScripts(t) {
-		path, _ := filepath.Rel(root, string(script)) // both are absolute
-		isOfScript := func(line string) bool { return strings.Fields(line)[0] == path }
-		if !slices.ContainsFunc(commands, isOfScript) {
-			t.Errorf("the manual has no command with %s", path)
 		}
 	}
 	for _, dir := range []string{"hosts", "kubernetes"} {

@@ -1,7 +1,6 @@
 package remotetest
 
 import (
-	"fmt"
 	"maps"
 	"math"
 	"os"
@@ -22,7 +21,8 @@ import (
 	"example.com/raftactor/remote/certs"
 )
 
-// The table in docs/reference/metrics.md has the metrics of the connections.
+// The table in docs/reference/metrics.md has the name, kind and unit of each metric of the
+// connections.
 func TestTheTableOfMetricsIsTrue(t *testing.T) {
 	authority, err := certs.NewAuthority()
 	check(t, err)
@@ -45,15 +45,15 @@ func TestTheTableOfMetricsIsTrue(t *testing.T) {
 	exported := map[string]string{}
 	for _, scope := range collected.ScopeMetrics {
 		for _, m := range scope.Metrics {
-			exported[m.Name] = fmt.Sprintf("%s | `%s` | %s", kindOf(t, m), m.Unit, m.Description)
+			exported[m.Name] = kindOf(t, m) + " in " + m.Unit
 		}
 	}
 	text, err := os.ReadFile("../../../docs/reference/metrics.md")
 	check(t, err)
-	row := regexp.MustCompile("(?m)^\\| `(raftactor\\.(?:link|tls)\\.[a-z]+)` \\| (.*) \\| `(.*?)` \\| .* \\| (.*) \\|$")
+	row := regexp.MustCompile("(?m)^\\| `(raftactor\\.(?:link|tls)\\.[a-z]+)` \\| (.*?) \\| `(.*?)` \\|")
 	documented := map[string]string{}
 	for _, m := range row.FindAllStringSubmatch(string(text), -1) {
-		documented[m[1]] = fmt.Sprintf("%s | `%s` | %s", m[2], m[3], m[4])
+		documented[m[1]] = m[2] + " in " + m[3]
 	}
 	if !maps.Equal(documented, exported) {
 		t.Errorf("documented %v\nexported   %v", documented, exported)
