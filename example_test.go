@@ -1,8 +1,13 @@
+// These examples propose commands and read the state from goroutines.
+//
+// The other example files share the bank and the helpers of this one. But go doc shows an example
+// with its types and functions only if it uses no name from a different file. The examples that
+// have their own state or actor therefore do without these helpers.
+
 package raftactor_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -34,11 +39,6 @@ func apply(b *bank, t transfer) (balance int, err error) {
 	b.Accounts[t.From] -= t.Amount
 	b.Accounts[t.To] += t.Amount
 	return b.Accounts[t.From], nil
-}
-
-func add(total *int, n int) (int, error) {
-	*total += n
-	return *total, nil
 }
 
 func check(err error) {
@@ -156,39 +156,57 @@ func ExampleValue_Submit() {
 	// <nil>
 }
 
-func ExampleMap() {
-	var ages raftactor.Map[string, int]
-	ages.Set("eve", 25)
-	ages.Set("ann", 30)
-	ages.Set("bob", 40)
-	for name, age := range ages.From("b") {
-		fmt.Println(name, age)
+// The first element has the present state, and each further one a command.
+func ExampleValue_Watch() {
+	ctx := context.Background()
+	v, err := raftactor.Open(newSystem(), "bank", raftactor.Options{}, apply)
+	if err != nil {
+		panic(err)
 	}
-	ages.Delete("bob")
-	encoded, _ := json.Marshal(ages)
-	fmt.Println(ages, string(encoded))
+	defer v.Close(ctx)
+	for change, err := range v.Watch(ctx) {
+		if err != nil {
+			panic(err)
+		}
+		if change.Command != nil {
+			fmt.Println(*change.Command, "leaves", change.State.Accounts)
+			break
+		}
+		fmt.Println("at first:", change.State.Accounts)
+		v.Submit(ctx, transfer{"ann", "bob", 30})
+	}
 	// Output:
-	// bob 40
-	// eve 25
-	// map[ann:30 eve:25] {"ann":30,"eve":25}
+	// at first: map[]
+	// {ann bob 30} leaves map[ann:70 bob:30]
 }
 
-// The best bids of an order book are those with the highest prices.
-func ExampleMap_Backward() {
-	var bids raftactor.Map[int, string]
-	bids.Set(101, "ann")
-	bids.Set(99, "bob")
-	bids.Set(104, "eve")
-	for price, name := range bids.Backward() {
-		fmt.Println(price, name)
+var balanceOf = raftactor.NewQuery("balance", func(b *bank, name string) (int, error) {
+	return b.Accounts[name], nil
+})
+
+// A query reads or watches a part of the state. It is made once, in a variable of the package:
+//
+//	var balanceOf = raftactor.NewQuery("balance", func(b *bank, name string) (int, error) {
+//		return b.Accounts[name], nil
+//	})
+func ExampleQuery() {
+	ctx := context.Background()
+	v, err := raftactor.Open(newSystem(), "bank", raftactor.Options{}, apply)
+	if err != nil {
+		panic(err)
 	}
-	for price := range bids.BackwardFrom(100) {
-		fmt.Println("the best bid up to 100 is", price)
-		break
+	defer v.Close(ctx)
+	for balance, err := range balanceOf.Watch(ctx, v, "bob") {
+		fmt.Println("bob has", balance, err)
+		if balance > 0 {
+			break
+		}
+		v.Submit(ctx, transfer{"ann", "bob", 30})
 	}
+	balance, err := balanceOf.Get(ctx, v, "ann")
+	fmt.Println(balance, err)
 	// Output:
-	// 104 eve
-	// 101 ann
-	// 99 bob
-	// the best bid up to 100 is 99
+	// bob has 0 <nil>
+	// bob has 30 <nil>
+	// 70 <nil>
 }
