@@ -63,7 +63,7 @@ func withGoldenAccounts(
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulateWith(t, 1, statesOnDisk, func(e *estate) {
-				golden, m := unpackAccounts(e.T, archive), e.machines[0]
+				golden, m := unpackArchive(e.T, "../persist/testdata/"+archive), e.machines[0]
 				e.crash(m)
 				accounts := []string{"snapshot", "log"}
 				m.options.StatesOnDisk = c.isOnDisk
@@ -107,8 +107,8 @@ func (e *estate) expectGoldenAccounts(golden string, accounts []string) {
 	}
 }
 
-func unpackAccounts(t *testing.T, name string) (dir string) {
-	archive, err := zip.OpenReader("../persist/testdata/" + name)
+func unpackArchive(t *testing.T, name string) (dir string) {
+	archive, err := zip.OpenReader(name)
 	if err != nil {
 		t.Fatal(err)
 	}

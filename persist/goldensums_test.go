@@ -18,6 +18,8 @@ const goldenSums = `
 1908fe354eaba84c3802d4f12fac5865 testdata/065d517/cluster.zip
 543c9ceca47118563872c77dc9117419 testdata/065d517/workshop.zip
 79e27bf10df47bbb9dcd88e2a69d02c3 testdata/22dacac/value.zip
+3675b87e656cda30bcf514d8fe715458 testdata/32080006/history.zip
+fd0aecbf1e4006c3a40ec19bd926945e testdata/32080006/topics.zip
 b9aaa04faf62d26eec4cab7271189191 testdata/3265f50/durable.zip
 567ca6712c411144c0cb06caa90b76f1 testdata/3265f50/imported.zip
 1363f98352caad56298f21e62ce96bf1 testdata/4a85fb6/ondisk.zip
