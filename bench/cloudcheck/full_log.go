@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"example.com/raftactor/internal/platform/retry"
 )
 
 const (
@@ -52,7 +54,7 @@ var snapshotsOfAFullLog = step{
 	name: "snapshots of all groups", excuse: noExcuse,
 	work: func(ctx context.Context, c *cluster) error {
 		for want := founderCount * c.data.Groups; c.witness.count(snapshotSaved) < want; {
-			if err := pause(ctx, 50*time.Millisecond); err != nil {
+			if err := retry.Sleep(ctx, 50*time.Millisecond); err != nil {
 				return fmt.Errorf("%d of %d members have saved a snapshot: %w",
 					c.witness.count(snapshotSaved), want, err)
 			}

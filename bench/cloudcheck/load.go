@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/raftactor/bench/internal/arrival"
+	"example.com/raftactor/internal/platform/retry"
 )
 
 // commandsPerSecond takes a tenth of the operations of the slow volume.
@@ -43,7 +44,7 @@ func startLoad(ctx context.Context, c *cluster) *load {
 	l.running.Go(func() {
 		for {
 			due := l.start.Add(schedule.Next())
-			if pause(arriving, time.Until(due)) != nil {
+			if retry.Sleep(arriving, time.Until(due)) != nil {
 				return
 			}
 			l.running.Go(func() {
@@ -85,13 +86,4 @@ func (s loadSummary) String() string {
 func randomText(bytes int) string {
 	word := cryptorand.Text()
 	return strings.Repeat(word, bytes/len(word)+1)[:bytes]
-}
-
-// pause waits, and returns the error of the context if that ends first.
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
 }

@@ -10,11 +10,12 @@ import (
 	"time"
 
 	"example.com/raftactor"
+	"example.com/raftactor/bench/internal/subprocess"
 	"example.com/raftactor/persist"
 )
 
-// settingsVariable has the settings of a process with members, as JSON.
-const settingsVariable = "CLOUDCHECK_MEMBER"
+// memberRole is the role of a process with members.
+const memberRole = "member"
 
 type memberSettings struct {
 	ID   int
@@ -27,13 +28,13 @@ type stopFunc func(context.Context) error
 
 const stopTime = time.Minute
 
-func isMember() bool { return os.Getenv(settingsVariable) != "" }
+func isMember() bool { return subprocess.OwnRole() == memberRole }
 
-// serve runs the members of one process until the standard input ends. It writes its observations
-// to the standard output, as lines of JSON.
+// serve runs the members of one process until the standard input ends, which begins with their
+// settings. It writes its observations to the standard output. Both are JSON.
 func serve() (err error) {
 	var s memberSettings
-	if err := json.Unmarshal([]byte(os.Getenv(settingsVariable)), &s); err != nil {
+	if err := json.NewDecoder(os.Stdin).Decode(&s); err != nil {
 		return err
 	}
 	var mu sync.Mutex

@@ -1,47 +1,31 @@
 package main
 
 import (
-	"encoding/json"
-	"fmt"
-	"io"
+	"errors"
 	"os"
-	"os/exec"
+
+	"example.com/raftactor/bench/internal/subprocess"
 )
 
 // A process is this program, started again to run members.
 type process struct {
-	cmd   *exec.Cmd
-	input io.Closer
+	pipe *subprocess.Pipe
 	// ended is closed when the witness has all observations.
 	ended chan struct{}
 }
 
 func startProcess(s memberSettings, w *witness) (*process, error) {
-	program, err := os.Executable()
+	pipe, err := subprocess.Start(memberRole, os.Stderr)
 	if err != nil {
 		return nil, err
 	}
-	settings, err := json.Marshal(s)
-	if err != nil {
-		return nil, err
+	if err := pipe.Send(s); err != nil {
+		return nil, errors.Join(err, pipe.Close())
 	}
-	p := &process{cmd: exec.Command(program), ended: make(chan struct{})}
-	p.cmd.Env = append(os.Environ(), settingsVariable+"="+string(settings))
-	p.cmd.Stderr = os.Stderr
-	if p.input, err = p.cmd.StdinPipe(); err != nil {
-		return nil, err
-	}
-	output, err := p.cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := p.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("starting process %d: %w", s.ID, err)
-	}
+	p := &process{pipe, make(chan struct{})}
 	go func() {
 		defer close(p.ended)
-		var o observation
-		for lines := json.NewDecoder(output); lines.Decode(&o) == nil; {
+		for o := (observation{}); pipe.Receive(&o) == nil; {
 			w.record(o)
 		}
 	}()
@@ -50,14 +34,13 @@ func startProcess(s memberSettings, w *witness) (*process, error) {
 
 // stop ends the process gracefully.
 func (p *process) stop() error {
-	_ = p.input.Close() // Wait reports a process that has ended before
+	p.pipe.EndInput()
 	<-p.ended
-	return p.cmd.Wait()
+	return p.pipe.Close()
 }
 
 // kill ends the process at once, unless it has stopped.
 func (p *process) kill() {
-	if p.cmd.Process.Kill() == nil {
-		_ = p.stop() // reports the signal
-	}
+	p.pipe.Kill()
+	_ = p.stop() // reports the signal, or the earlier stop
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"example.com/raftactor/internal/platform/retry"
 )
 
 // A witness collects the observations of all processes. It is safe for concurrent use.
@@ -62,7 +64,7 @@ func (w *witness) record(o observation) {
 // balancer has spread the leaders.
 func (w *witness) awaitCalm(ctx context.Context) error {
 	for left := calmTime; left > 0; {
-		if err := pause(ctx, left); err != nil {
+		if err := retry.Sleep(ctx, left); err != nil {
 			return fmt.Errorf("waiting for %v without a change of leaders: %w", calmTime, err)
 		}
 		w.mu.Lock()

@@ -2,13 +2,13 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"example.com/raftactor/internal/platform/retry"
 )
 
 // requestTimeMax limits a request, besides the time of its load.
@@ -49,27 +49,15 @@ type reply struct {
 	Times          []time.Duration
 }
 
-// serve handles the requests to a host, and returns at the end of its input, even during a request.
-func serve(in io.Reader, out io.Writer) error {
-	h, requests := new(host), json.NewDecoder(in)
-	for {
-		var q request
-		if err := requests.Decode(&q); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-		go func() { // the next request follows the reply
-			ctx, cancel := context.WithTimeout(context.Background(),
-				q.WarmUp+q.Duration+requestTimeMax)
-			defer cancel()
-			r, err := h.handle(ctx, q)
-			if err != nil {
-				r = reply{Error: err.Error(), IsLate: ctx.Err() != nil}
-			}
-			_ = json.NewEncoder(out).Encode(r) // without a reader, the input ends, too
-		}()
+// answer puts the error of a request into its reply, so that the host continues.
+func (h *host) answer(ctx context.Context, q request) (reply, error) {
+	ctx, cancel := context.WithTimeout(ctx, q.WarmUp+q.Duration+requestTimeMax)
+	defer cancel()
+	r, err := h.handle(ctx, q)
+	if err != nil {
+		r = reply{Error: err.Error(), IsLate: ctx.Err() != nil}
 	}
+	return r, nil
 }
 
 func (h *host) handle(ctx context.Context, q request) (r reply, err error) {
@@ -121,8 +109,11 @@ func (c *counter) Write(b []byte) (int, error) {
 }
 
 // observe measures a running load, and the small requests of its neighbor.
-func observe(q request, arrived *counter, small func() error) (r reply, err error) {
-	time.Sleep(q.WarmUp)
+func observe(ctx context.Context, q request, arrived *counter, small func() error) (reply, error) {
+	var r reply
+	if err := retry.Sleep(ctx, q.WarmUp); err != nil {
+		return r, err
+	}
 	start, before := time.Now(), arrived.Load()
 	for time.Since(start) < q.Duration {
 		if asked := time.Now(); q.HasNeighbor {
@@ -131,7 +122,9 @@ func observe(q request, arrived *counter, small func() error) (r reply, err erro
 			}
 			r.Times = append(r.Times, time.Since(asked))
 		}
-		time.Sleep(50 * ms)
+		if err := retry.Sleep(ctx, 50*ms); err != nil {
+			return r, err
+		}
 	}
 	r.BytesPerSecond = float64(arrived.Load()-before) / time.Since(start).Seconds()
 	return r, nil

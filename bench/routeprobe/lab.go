@@ -3,30 +3,51 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
+
+	"example.com/raftactor/bench/internal/network"
+	"example.com/raftactor/bench/internal/subprocess"
 )
 
 // A lab has the network and the processes of one row.
 type lab struct {
 	settings
-	network *network
-	hosts   map[int]*process
+	hosts map[int]*subprocess.Pipe
+	bulk  bulkTimer
 	// electionTimeout follows docs/reference/settings.md.
 	electionTimeout time.Duration
 }
 
-// A process is a host. It ends with its standard input, so also when this program is killed.
-type process struct {
-	cmd      *exec.Cmd
-	requests *json.Encoder
-	replies  *json.Decoder
+// A bulkTimer finds the time at which host 1 has begun to send much.
+type bulkTimer struct {
+	mu sync.Mutex
+	// Host 1 has sent sentBytes up to start. They stop at bulkBytes. Guarded by mu.
+	sentBytes int
+	start     time.Time
+}
+
+// bulkBytes is more than the handshakes and the requests before a transfer have.
+const bulkBytes = 128 << 10
+
+func (b *bulkTimer) observe(r network.Route, bytes int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if r.From == 1 && b.sentBytes < bulkBytes {
+		b.sentBytes, b.start = b.sentBytes+bytes, time.Now()
+	}
+}
+
+func (b *bulkTimer) elapsed() time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return time.Since(b.start)
 }
 
 func (r row) run(s settings) (figure float64, err error) {
@@ -35,21 +56,17 @@ func (r row) run(s settings) (figure float64, err error) {
 	}
 	defer os.RemoveAll(s.dir)
 	l := &lab{
-		settings: s, hosts: map[int]*process{},
-		electionTimeout: max(500*ms, 2*r.shape.roundTripOf(route{1, 3})),
+		settings: s, hosts: map[int]*subprocess.Pipe{},
+		electionTimeout: max(500*ms, 2*r.shape.RoundTripOf(network.Route{From: 1, To: 3})),
 	}
-	if l.network, err = newNetwork(r.hosts, r.control, r.shape); err != nil {
+	defer l.killHosts()
+	stop, err := network.StartHosts(network.Hosts{
+		Count: r.hosts, Control: r.control, Shape: r.shape, Start: l.start, Observe: l.bulk.observe,
+	})
+	if err != nil {
 		return 0, err
 	}
-	defer l.network.close()
-	for host := 1; host <= r.hosts; host++ {
-		p, err := l.start(host)
-		if err != nil {
-			return 0, err
-		}
-		defer p.kill()
-		l.hosts[host] = p
-	}
+	defer func() { err = errors.Join(err, stop()) }()
 	if !s.isPlain {
 		return r.ours(l)
 	}
@@ -59,61 +76,41 @@ func (r row) run(s settings) (figure float64, err error) {
 	return r.plain(l)
 }
 
-func (l *lab) start(host int) (*process, error) {
+func (l *lab) start(host int) error {
 	program, err := os.Executable()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	cmd := exec.Command(cmp.Or(l.other, program), "-host")
 	if host == 1 { // it leads, and runs this build
 		cmd = exec.Command(program, "-host")
 		cmd.Env = append(os.Environ(), "RAFTACTOR_PRIORITY=1")
 	}
-	cmd.Stderr = os.Stderr
-	in, err := cmd.StdinPipe()
+	p, err := subprocess.StartCommand(cmd, os.Stderr)
+	if err == nil {
+		l.hosts[host] = p
+	}
+	return err
+}
+
+func (l *lab) killHosts() {
+	for _, p := range l.hosts {
+		p.Kill()
+		_ = p.Close() // reports the kill
+	}
+}
+
+func (l *lab) ask(host int, q request) (r reply, err error) {
+	err = l.hosts[host].Ask(context.Background(), q, &r)
+	if r.IsLate {
+		err = context.DeadlineExceeded
+	} else if r.Error != "" {
+		err = errors.New(r.Error)
+	}
 	if err != nil {
-		return nil, err
+		return r, fmt.Errorf("host %d: %s: %w", host, q.Op, err)
 	}
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	p := &process{cmd, json.NewEncoder(in), json.NewDecoder(out)}
-	return p, l.network.namespaces[host].do(cmd.Start)
-}
-
-func (p *process) kill() {
-	_ = p.cmd.Process.Kill() // it may have ended
-	_ = p.cmd.Wait()         // reports the kill
-}
-
-func (l *lab) ask(host int, q request) (reply, error) {
-	replies, err := l.askAll(map[int]request{host: q})
-	return replies[host], err
-}
-
-// askAll has several hosts work at the same time.
-func (l *lab) askAll(requests map[int]request) (map[int]reply, error) {
-	for host, q := range requests {
-		if err := l.hosts[host].requests.Encode(q); err != nil {
-			return nil, fmt.Errorf("host %d: %w", host, err)
-		}
-	}
-	replies := map[int]reply{}
-	for host, q := range requests {
-		var r reply
-		err := l.hosts[host].replies.Decode(&r)
-		if r.IsLate {
-			err = context.DeadlineExceeded
-		} else if r.Error != "" {
-			err = errors.New(r.Error)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("host %d: %s: %w", host, q.Op, err)
-		}
-		replies[host] = r
-	}
-	return replies, nil
+	return r, nil
 }
 
 // member returns the options of a host's members. Without founders, they join host 1.
@@ -130,14 +127,14 @@ func (l *lab) member(host, founders int) member {
 
 // found opens groups on the first hosts, and has host 1 lead them.
 func (l *lab) found(founders int, open op, groups int) error {
-	requests := map[int]request{}
-	for host := 1; host <= founders; host++ {
-		requests[host] = request{Op: open, Count: groups, Member: l.member(host, founders)}
-	}
-	if _, err := l.askAll(requests); err != nil {
+	err := inParallel(founders, func(k int) error {
+		_, err := l.ask(k+1, request{Op: open, Count: groups, Member: l.member(k+1, founders)})
+		return err
+	})
+	if err != nil {
 		return err
 	}
-	_, err := l.ask(1, request{Op: opLead})
+	_, err = l.ask(1, request{Op: opLead})
 	return err
 }
 

@@ -1,11 +1,10 @@
 // Command routeprobe measures how fast data moves over long, narrow and lossy routes, for the
 // workload distance of bench. It writes its results to standard output as JSON.
 //
-// Each host is a process in a network namespace, with a TUN device. The first process carries the
-// packets between the devices, so the kernel's TCP sees delay, loss and a router's queue. Nothing
-// leaves these namespaces, and they end with the program.
+// Each host is a process in a namespace of package network, so the kernel's TCP sees delay, loss
+// and a router's queue. The namespaces end with the program.
 //
-// It is a program of its own, so that it can be built against the last release.
+// It is a program of its own, so that some hosts can run the build of the last release.
 package main
 
 import (
@@ -18,6 +17,9 @@ import (
 	"os"
 	"regexp"
 	"time"
+
+	"example.com/raftactor/bench/internal/network"
+	"example.com/raftactor/bench/internal/subprocess"
 )
 
 // settings are the flags.
@@ -48,7 +50,7 @@ func main() {
 	var err error
 	switch {
 	case *isHost:
-		err = serve(os.Stdin, os.Stdout)
+		err = subprocess.Serve(new(host).answer)
 	case *isCheck:
 		err = checkRights()
 	default:
@@ -60,12 +62,13 @@ func main() {
 }
 
 func checkRights() error {
-	n, err := newNetwork(1, bbr, shape{})
+	stop, err := network.StartHosts(network.Hosts{
+		Count: 1, Control: network.BBR, Start: func(int) error { return nil },
+	})
 	if err != nil {
 		return err
 	}
-	n.close()
-	return nil
+	return stop()
 }
 
 func measure(s settings) error {

@@ -15,9 +15,10 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/bench/internal/network"
 )
 
-func addressOf(host int) string { return ipOf(host) + ":7001" }
+func addressOf(host int) string { return network.IPOf(host) + ":7001" }
 
 // A member has the options of a host's members.
 type member struct {
@@ -78,14 +79,14 @@ func (h *host) openText(m member) error {
 
 func (h *host) lead(ctx context.Context) error {
 	if h.texts != nil {
-		return retry(ctx, func() error { return h.texts[0].TransferLeadership(ctx, 1) })
+		return repeat(ctx, func() error { return h.texts[0].TransferLeadership(ctx, 1) })
 	}
 	return inParallel(len(h.members), func(g int) error {
-		return retry(ctx, func() error { return h.members[g].TransferLeadership(ctx, 1) })
+		return repeat(ctx, func() error { return h.members[g].TransferLeadership(ctx, 1) })
 	})
 }
 
-func retry(ctx context.Context, attempt func() error) error {
+func repeat(ctx context.Context, attempt func() error) error {
 	for ; ; time.Sleep(5 * ms) {
 		if err := attempt(); err == nil || ctx.Err() != nil {
 			return err
@@ -109,7 +110,7 @@ func (h *host) join(ctx context.Context, m member, groups int) error {
 	if err := h.open(m, groups); err != nil {
 		return err
 	}
-	return retry(ctx, func() error {
+	return repeat(ctx, func() error {
 		if got := h.restored.Load(); got < int64(groups) {
 			return fmt.Errorf("%d of %d snapshots have arrived", got, groups)
 		}
@@ -129,7 +130,7 @@ func (h *host) propose(ctx context.Context, q request) (reply, error) {
 			}
 		}()
 	}
-	return observe(q, &committed, func() error {
+	return observe(ctx, q, &committed, func() error {
 		_, err := h.members[1].Client().Propose(ctx, []byte("x"))
 		return err
 	})

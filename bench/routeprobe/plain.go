@@ -74,5 +74,5 @@ func stream(ctx context.Context, q request) (reply, error) {
 	}
 	var arrived counter
 	go func() { _ = fetch(ctx, math.MaxInt, &arrived) }() // a failure shows in the rate
-	return observe(q, &arrived, func() error { return fetchOn(neighbor, 1, io.Discard) })
+	return observe(ctx, q, &arrived, func() error { return fetchOn(neighbor, 1, io.Discard) })
 }

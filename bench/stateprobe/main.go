@@ -1,5 +1,6 @@
-// Command stateprobe measures one member with a large state, for the workload state of bench. It
-// writes its results to standard output as JSON.
+// Command stateprobe measures the memory and the readers of one member with a large state, for the
+// workload state of bench. It writes its results to standard output as JSON. The command wide times
+// the snapshots, backups and starts of such a member.
 //
 // It is a program of its own, so that it has no other library in its memory.
 package main

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -97,11 +96,10 @@ func (p *probe[S]) check(ctx context.Context, v *value[S], number int) error {
 
 // measureStart opens the member with its snapshot, until it has answered a read.
 func (p *probe[S]) measureStart(ctx context.Context) (err error) {
-	peak, begin := samplePeak(), time.Now()
+	peak := samplePeak()
 	if p.member, err = p.open("large"); err == nil {
 		err = p.check(ctx, p.member, p.keys-1)
 	}
-	p.Figures["start time"] = time.Since(begin).Seconds()
 	p.Figures["start peak"] = peak() / restingBytes()
 	return err
 }

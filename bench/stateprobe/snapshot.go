@@ -10,49 +10,29 @@ import (
 
 func (p *probe[S]) measureSnapshot(ctx context.Context) error {
 	p.Figures["rest"] = restingBytes()
-	nothing := func() error {
-		time.Sleep(p.duration)
-		return nil
-	}
-	if err := p.measureWaits(ctx, "quiet", nothing); err != nil {
-		return err
-	}
-	return p.measureWaits(ctx, "snapshot", func() error { return p.member.Snapshot(ctx) })
+	return p.measurePeak(ctx, "snapshot", func() error { return p.member.Snapshot(ctx) })
 }
 
 func (p *probe[S]) measureBackup(ctx context.Context) error {
-	return p.measureWaits(ctx, "backup", func() error { return p.member.Backup(ctx, io.Discard) })
+	return p.measurePeak(ctx, "backup", func() error { return p.member.Backup(ctx, io.Discard) })
 }
 
-// measureWaits runs an operation beside a writer.
-func (p *probe[S]) measureWaits(ctx context.Context, name string, operation func() error) error {
-	if err := p.write(ctx); err != nil { // a snapshot needs a new entry
+// measurePeak runs an operation beside a writer, which pauses for a millisecond after each write.
+func (p *probe[S]) measurePeak(ctx context.Context, name string, operation func() error) error {
+	err := p.write(ctx) // a snapshot needs a new entry
+	if err != nil {
 		return err
 	}
 	rest := restingBytes()
-	peak, begin := samplePeak(), time.Now()
-	wait, err := p.longestWrite(ctx, operation)
-	p.Figures[name+" time"] = time.Since(begin).Seconds()
-	p.Figures[name+" peak"] = peak() / rest
-	p.Figures[name+" wait"] = wait.Seconds()
-	if err != nil {
-		return fmt.Errorf("%s beside a writer: %w", name, err)
-	}
-	return nil
-}
-
-// longestWrite returns the longest time that a write takes during an operation. The writer pauses
-// for a millisecond after each.
-func (p *probe[S]) longestWrite(
-	ctx context.Context, operation func() error,
-) (longest time.Duration, err error) {
-	done := make(chan error, 1)
+	peak, done := samplePeak(), make(chan error, 1)
 	go func() { done <- operation() }()
 	for len(done) == 0 && err == nil {
-		begin := time.Now()
 		err = p.write(ctx)
-		longest = max(longest, time.Since(begin))
 		time.Sleep(time.Millisecond)
 	}
-	return longest, errors.Join(err, <-done)
+	if err = errors.Join(err, <-done); err != nil {
+		return fmt.Errorf("%s beside a writer: %w", name, err)
+	}
+	p.Figures[name+" peak"] = peak() / rest
+	return nil
 }

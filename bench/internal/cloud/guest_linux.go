@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"example.com/raftactor/bench/internal/subprocess"
 )
 
 // fuseRootFD is the file that the guest inherits.
@@ -46,7 +48,7 @@ func (l loopDevice) mount(dir string) error {
 	// A new volume contains zeros. Without these options, ext4 would write them again, also in the
 	// background of a measurement.
 	const lazy = "nodiscard,lazy_itable_init=1,lazy_journal_init=1"
-	if err := runTool("mkfs.ext4", "-q", "-E", lazy, l.path()); err != nil {
+	if err := subprocess.RunTool("mkfs.ext4", "-q", "-E", lazy, l.path()); err != nil {
 		return err
 	}
 	if err := unix.Mount(l.path(), dir, "ext4", 0, "noinit_itable"); err != nil {

@@ -7,11 +7,13 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"example.com/raftactor/bench/internal/network"
+	"example.com/raftactor/bench/internal/subprocess"
 )
 
 const (
 	fuseDevice  = "/dev/fuse"
-	tunDevice   = "/dev/net/tun"
 	loopControl = "/dev/loop-control"
 )
 
@@ -30,13 +32,14 @@ func Check() error {
 		missing = append(missing, "the rights of root (use sudo)")
 	} else {
 		unshare := func() error { return unix.Unshare(unix.CLONE_NEWNET | unix.CLONE_NEWNS) }
-		need(onOwnThread(unshare), "the right to create namespaces (use a privileged container)")
-		need(onOwnThread(becomeRealTime),
+		need(subprocess.OnOwnThread(unshare),
+			"the right to create namespaces (use a privileged container)")
+		need(subprocess.OnOwnThread(becomeRealTime),
 			"the right to use real-time priorities (use a cgroup with real-time runtime)")
 		need(unix.Access("/sys/block", unix.W_OK), "a writable /sys (use a privileged container)")
 	}
 	for _, device := range []struct{ path, module string }{
-		{fuseDevice, "fuse"}, {tunDevice, "tun"}, {loopControl, "loop"},
+		{fuseDevice, "fuse"}, {network.TUNDevice, "tun"}, {loopControl, "loop"},
 	} {
 		_, err := os.Stat(device.path)
 		need(err, fmt.Sprintf("%s (run modprobe %s)", device.path, device.module))

@@ -9,6 +9,9 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"example.com/raftactor/bench/internal/network"
+	"example.com/raftactor/bench/internal/subprocess"
 )
 
 // stopTime is how long the guest may take to end after a signal.
@@ -59,7 +62,7 @@ func (s *supervisor) run() (err error) {
 		return err
 	}
 	if s.resources.Loops, err = addLoopDevices(s.Volumes); err == nil {
-		err = onOwnThread(s.runProcesses)
+		err = subprocess.OnOwnThread(s.runProcesses)
 	}
 	return errors.Join(err, removeLoopDevices(s.resources.Loops), os.RemoveAll(s.resources.Dir))
 }
@@ -67,7 +70,7 @@ func (s *supervisor) run() (err error) {
 // runProcesses returns when the guest and the device process have ended. It needs a thread of its
 // own, which it moves to the guest's network.
 func (s *supervisor) runProcesses() error {
-	tun, err := enterNetwork(s.Model.RoundTrip > 0)
+	tun, err := network.EnterLoopback(s.Model.RoundTrip > 0)
 	if err != nil {
 		return err
 	}
@@ -102,7 +105,7 @@ func (s *supervisor) startDevices(fuse, tun *os.File) (p *process, err error) {
 	cmd.Env = append(cmd.Env, "GOMAXPROCS=1")
 	cmd.ExtraFiles = []*os.File{fuse, tun}
 	cmd.Stderr = os.Stderr // s.Stderr may not be safe for two writers
-	err = onOwnThread(func() error {
+	err = subprocess.OnOwnThread(func() error {
 		if err := becomeRealTime(); err != nil {
 			return fmt.Errorf("setting a real-time priority: %w", err)
 		}

@@ -36,8 +36,18 @@ func Start(what string, log io.Writer) (*Pipe, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Pipe{cmd: exec.Command(own)}
-	p.cmd.Env = append(os.Environ(), roleVariable+"="+what)
+	cmd := exec.Command(own)
+	cmd.Env = append(os.Environ(), roleVariable+"="+what)
+	p, err := StartCommand(cmd, log)
+	if err != nil {
+		return nil, fmt.Errorf("starting a process for a %s: %w", what, err)
+	}
+	return p, nil
+}
+
+// StartCommand is like Start, for any program that ends with its standard input.
+func StartCommand(cmd *exec.Cmd, log io.Writer) (_ *Pipe, err error) {
+	p := &Pipe{cmd: cmd}
 	p.cmd.Stderr = log
 	p.cmd.WaitDelay = killTime
 	if p.in, err = p.cmd.StdinPipe(); err != nil {
@@ -49,19 +59,25 @@ func Start(what string, log io.Writer) (*Pipe, error) {
 	}
 	p.out = json.NewDecoder(bufio.NewReader(out))
 	if err := p.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("starting a process for a %s: %w", what, err)
+		return nil, err
 	}
 	return p, nil
 }
+
+// Send writes a request to the process.
+func (p *Pipe) Send(request any) error { return json.NewEncoder(p.in).Encode(request) }
+
+// Receive waits for the next value that the process writes.
+func (p *Pipe) Receive(reply any) error { return p.out.Decode(reply) }
 
 // Ask sends a request and waits for its answer. When the context is done the
 // process is killed.
 func (p *Pipe) Ask(ctx context.Context, request, reply any) error {
 	kill := context.AfterFunc(ctx, p.Kill)
 	defer kill()
-	err := json.NewEncoder(p.in).Encode(request)
+	err := p.Send(request)
 	if err == nil {
-		err = p.out.Decode(reply)
+		err = p.Receive(reply)
 	}
 	if err != nil {
 		return errors.Join(ctx.Err(), fmt.Errorf("the process has ended: %w", err))
@@ -72,9 +88,12 @@ func (p *Pipe) Ask(ctx context.Context, request, reply any) error {
 // Kill ends the process at once.
 func (p *Pipe) Kill() { _ = p.cmd.Process.Kill() } // an error says that it has ended
 
+// EndInput asks the process to end. Unlike Close, it lets Receive read the remaining output.
+func (p *Pipe) EndInput() { _ = p.in.Close() } // Close reports a process that has ended before
+
 // Close has the process end, and reports whether it failed.
 func (p *Pipe) Close() error {
-	_ = p.in.Close()
+	p.EndInput()
 	late := time.AfterFunc(killTime, p.Kill)
 	defer late.Stop()
 	return p.cmd.Wait()

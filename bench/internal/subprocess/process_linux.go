@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"runtime"
 	"strings"
 	"syscall"
 )
@@ -11,6 +12,23 @@ import (
 // EndWithParent has the kernel end another program when this process is killed.
 func EndWithParent() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+}
+
+// OnOwnThread calls f on a thread that ends afterwards, so f may change its namespaces and its
+// priority. The processes that f starts inherit both.
+func OnOwnThread(f func() error) error {
+	result := make(chan error)
+	go func() {
+		runtime.LockOSThread()
+		// The first thread never ends, so keep it occupied.
+		if syscall.Gettid() == syscall.Getpid() {
+			defer runtime.UnlockOSThread()
+			result <- OnOwnThread(f)
+			return
+		}
+		result <- f()
+	}()
+	return <-result
 }
 
 // UsageOf returns the CPU time of another process, and its memory with the pages of mapped files.

@@ -49,12 +49,6 @@ var kvRows = []Row{
 
 // stateRows have the keys of the program in stateprobe.
 var stateRows = []Row{
-	{"snapshot wait", "longest write in a snapshot", format.Time},
-	{"backup wait", "longest write in a backup", format.Time},
-	{"quiet wait", "longest write with neither (noise)", format.Time},
-	{"snapshot time", "a snapshot takes", format.Time},
-	{"backup time", "a backup takes", format.Time},
-	{"start time", "a start takes", format.Time},
 	{"rest", "memory at rest", format.Bytes},
 	{"snapshot peak", "peak memory in a snapshot / at rest", format.Ratio},
 	{"backup peak", "peak memory in a backup / at rest", format.Ratio},

@@ -1,4 +1,4 @@
-package cloud
+package network
 
 import (
 	"slices"
@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// A message is a FUSE reply or a packet that waits for its time.
+// A message is a packet, or a reply of a volume, that waits for its time.
 type message struct {
 	due  time.Time
 	fd   int // its destination
