@@ -204,8 +204,8 @@ var purchasesOf = raftactor.NewQuery("purchases-of", func(o *Orders, r PageReque
 // This state finds a purchase by its ID, and lists the purchases of a customer in pages. The key of
 // its second index has three parts: a customer, a time and a UUID.
 func ExampleMap_secondIndex() {
-	ctx := context.Background()
-	orders, err := raftactor.Open(actor.NewActorSystem(), "orders", raftactor.Options{}, (*Orders).put)
+	ctx, system := context.Background(), actor.NewActorSystem()
+	orders, err := raftactor.Open(system, "orders", raftactor.Options{}, (*Orders).put)
 	if err != nil {
 		panic(err)
 	}

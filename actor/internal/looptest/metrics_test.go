@@ -529,7 +529,8 @@ func TestTheTableOfMetricsIsTrue(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := regexp.MustCompile("(?m)^\\| `(raftactor\\.[a-z_.]+)` \\| ([a-z- ]+) \\| `?(.*?)`? \\| (.*?) \\|")
+	row := regexp.MustCompile(
+		"(?m)^\\| `(raftactor\\.[a-z_.]+)` \\| ([a-z- ]+) \\| `?(.*?)`? \\| (.*?) \\|")
 	documented := map[string]string{}
 	for _, m := range row.FindAllStringSubmatch(string(text), -1) {
 		if !strings.HasPrefix(m[1], "raftactor.link.") && !strings.HasPrefix(m[1], "raftactor.tls.") {

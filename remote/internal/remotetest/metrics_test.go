@@ -50,7 +50,8 @@ func TestTheTableOfMetricsIsTrue(t *testing.T) {
 	}
 	text, err := os.ReadFile("../../../docs/reference/metrics.md")
 	check(t, err)
-	row := regexp.MustCompile("(?m)^\\| `(raftactor\\.(?:link|tls)\\.[a-z]+)` \\| (.*?) \\| `(.*?)` \\|")
+	row := regexp.MustCompile(
+		"(?m)^\\| `(raftactor\\.(?:link|tls)\\.[a-z]+)` \\| (.*?) \\| `(.*?)` \\|")
 	documented := map[string]string{}
 	for _, m := range row.FindAllStringSubmatch(string(text), -1) {
 		documented[m[1]] = m[2] + " in " + m[3]
