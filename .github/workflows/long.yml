@@ -2,7 +2,7 @@ name: Long runs
 
 on:
   schedule:
-    - cron: "17 2 * * 6" # each Saturday
+    - cron: "17 2 * * *" # each night
   workflow_dispatch:
 
 permissions:

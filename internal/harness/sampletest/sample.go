@@ -41,8 +41,8 @@ func SkipIfShort(t *testing.T) {
 	}
 }
 
-// SkipUnlessAll skips a test without -all, which .ci/run sets. It is for tests that take as long as
-// those of a whole package.
+// SkipUnlessAll skips a test without -all, which .ci/steps/cases sets. It is for tests that take as
+// long as those of a whole package.
 func SkipUnlessAll(t *testing.T) {
 	t.Helper()
 	if !*all {
@@ -50,19 +50,19 @@ func SkipUnlessAll(t *testing.T) {
 	}
 }
 
-// SkipIfQuick skips a test in a run without flags. .ci/run runs it with -all, except in the
-// module cluster. The long form of .ci/races runs it unless it also calls [SkipIfShort]. It is for
-// the most costly tests, and for those that need a program of .ci/steps/programs.
+// SkipIfQuick skips a test unless -all, -for or -run asks for it. .ci/steps/cases runs it, and
+// .ci/long in the module cluster. It is for the most costly tests, and for those that need a
+// program of .ci/steps/programs.
 func SkipIfQuick(t *testing.T) {
 	t.Helper()
 	if IsQuick() {
-		t.Skip("runs only with -all, -for, -short or -run")
+		t.Skip("runs only with -all, -for or -run")
 	}
 }
 
 // IsQuick reports whether this is a run without flags, such as that of README's command.
 func IsQuick() bool {
-	return !*all && !isTimed() && !testing.Short() && flag.Lookup("test.run").Value.String() == ""
+	return !*all && !isTimed() && flag.Lookup("test.run").Value.String() == ""
 }
 
 // Stride returns n for a test that tries every nth case: usual, or 1 with -all or -for.

@@ -78,14 +78,14 @@ func TestOneDamagedDiskLosesNothing(t *testing.T) {
 // because it has a flag -for of its own.
 func skipIfQuick(t *testing.T) {
 	t.Helper()
-	isRequested := testing.Short()
+	isRequested := false
 	flag.Visit(func(f *flag.Flag) {
 		if slices.Contains([]string{"seeds", "seed", "for", "test.run"}, f.Name) {
 			isRequested = true
 		}
 	})
 	if !isRequested {
-		t.Skip("runs only with -seeds, -seed, -for, -short or -run")
+		t.Skip("runs only with -seeds, -seed, -for or -run")
 	}
 }
 
