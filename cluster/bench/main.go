@@ -1,3 +1,5 @@
+//go:build unix
+
 // Bench measures raftcluster beside Proto.Cluster's disthash, each in three processes on loopback.
 // It needs about three minutes, and prints a table in Markdown.
 //
@@ -5,104 +7,96 @@
 package main
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
-	"slices"
 	"time"
 
-	"example.com/raftactor/cluster/bench/internal/child"
+	"example.com/raftactor/cluster/bench/internal/measure"
+	"example.com/raftactor/internal/harness/proctest"
 )
 
 func main() {
-	if s, isChild := child.Settings[settings](); isChild {
+	if s, isChild := proctest.Settings[settings](); isChild {
 		serve(s)
 		return
 	}
 	lease := flag.Duration("lease", 3*time.Second, "the duration of leases")
 	flag.Parse()
-	dir, cleanUp, err := child.TempDir()
-	check(err)
-	defer cleanUp()
-	ours, theirs := &fleet{template: settings{Dir: dir, Lease: *lease}}, &fleet{}
-	eager := &fleet{template: settings{Dir: dir, Lease: *lease, TakeOverWhenRefused: true}}
-	defer ours.stop()
-	defer theirs.stop()
-	defer eager.stop()
+	proctest.RunProgram(func(t proctest.T) { compare(t, settings{Lease: *lease}) })
+}
+
+func compare(t proctest.T, usual settings) {
+	disthash, eager, manyKinds := settings{UsesDisthash: true}, usual, usual
+	eager.TakeOverWhenRefused, manyKinds.Kinds = true, 50
 
 	fmt.Println("| | raftcluster | disthash |\n|---|---|---|")
-	ours.start()
-	theirs.start()
+	ours, theirs := found(t, usual), found(t, disthash)
 	compareChanges(ours, theirs)
 	compareCalls(ours, theirs)
 	compareSizes(ours, theirs)
 	ours.stop()
 	theirs.stop()
 
-	changeLarge("50 kinds", settings{Dir: dir, Lease: *lease, Kinds: 50}, 20_000)
-	changeLarge("500,000 grains", ours.template, 500_000)
+	changeLarge("50 kinds", found(t, manyKinds), 20_000)
+	changeLarge("500,000 grains", found(t, usual), 500_000)
 
-	ours, theirs = &fleet{template: ours.template}, &fleet{}
-	var kills []impact
-	for _, f := range []*fleet{ours, theirs, eager} {
-		defer f.stop()
-		f.start()
-		kills = append(kills, f.underLoad(f.kill))
-		f.stop()
+	var kills []measure.Impact
+	for _, s := range []settings{usual, disthash, eager} {
+		c := found(t, s)
+		kills = append(kills, c.underLoad(c.kill))
+		c.stop()
 	}
-	row("`kill -9`: all grains answer after", "%.2f s", kills[0].outage.Seconds(),
-		kills[1].outage.Seconds())
-	row("`kill -9`: longest request", "%.2f s", kills[0].longest.Seconds(),
-		kills[1].longest.Seconds())
-	row("with `TakeOverWhenRefused`: all grains answer after", "%.2f s", kills[2].outage.Seconds())
-	row("with `TakeOverWhenRefused`: longest request", "%.2f s", kills[2].longest.Seconds())
+	row("`kill -9`: all grains answer after", "%.2f s", kills[0].Outage.Seconds(),
+		kills[1].Outage.Seconds())
+	row("`kill -9`: longest request", "%.2f s", kills[0].Longest.Seconds(),
+		kills[1].Longest.Seconds())
+	row("with `TakeOverWhenRefused`: all grains answer after", "%.2f s", kills[2].Outage.Seconds())
+	row("with `TakeOverWhenRefused`: longest request", "%.2f s", kills[2].Longest.Seconds())
 }
 
 var changes = []struct {
 	name string
-	make func(*fleet)
-}{{"join", (*fleet).join}, {"orderly leave", (*fleet).leave}}
+	make func(*contender)
+}{{"join", (*contender).join}, {"orderly leave", (*contender).leave}}
 
 // changeLarge has no figures for disthash, which visits all grains for each one that stops.
-func changeLarge(size string, s settings, grains int) {
-	f := &fleet{template: s}
-	defer f.stop()
-	f.start()
+func changeLarge(size string, c *contender, grains int) {
+	defer c.stop()
 	for _, change := range changes {
-		f.populate(grains) // a move stops grains
-		result, name := f.underLoad(func() { change.make(f) }), size+", "+change.name
-		row(name+": failed requests", "%s", fmt.Sprint(result.failed, " of ", result.requests))
-		row(name+": longest request", "%.2f s", result.longest.Seconds())
+		c.populate(grains) // a move stops grains
+		result, name := c.underLoad(func() { change.make(c) }), size+", "+change.name
+		row(name+": failed requests", "%s", fmt.Sprint(result.Failed, " of ", result.Calls))
+		row(name+": longest request", "%.2f s", result.Longest.Seconds())
 	}
 }
 
-func compareChanges(ours, theirs *fleet) {
+func compareChanges(ours, theirs *contender) {
 	for _, change := range changes {
 		a := ours.underLoad(func() { change.make(ours) })
 		b := theirs.underLoad(func() { change.make(theirs) })
-		row(change.name+": failed requests", "%s", fmt.Sprint(a.failed, " of ", a.requests),
-			fmt.Sprint(b.failed, " of ", b.requests))
-		row(change.name+": longest request", "%.2f s", a.longest.Seconds(), b.longest.Seconds())
+		row(change.name+": failed requests", "%s", fmt.Sprint(a.Failed, " of ", a.Calls),
+			fmt.Sprint(b.Failed, " of ", b.Calls))
+		row(change.name+": longest request", "%.2f s", a.Longest.Seconds(), b.Longest.Seconds())
 	}
 }
 
 // compareCalls takes short turns, so that a change of the machine's load hits both.
-func compareCalls(ours, theirs *fleet) {
+func compareCalls(ours, theirs *contender) {
 	var first [2][]time.Duration
 	var rates [2][]float64
 	grains := [2][]string{ours.evenGrains(), theirs.evenGrains()}
 	for round := range 75 {
-		for i, f := range []*fleet{ours, theirs} {
-			first[i] = append(first[i], f.firstCall(round))
-			rates[i] = append(rates[i], f.rate(grains[i]))
+		for i, c := range []*contender{ours, theirs} {
+			first[i] = append(first[i], c.firstCall(round))
+			rates[i] = append(rates[i], c.rate(grains[i]))
 		}
 	}
-	row("first call of a grain", "%d µs", median(first[0]).Microseconds(),
-		median(first[1]).Microseconds())
-	row("later calls per second", "%.0f", median(rates[0]), median(rates[1]))
+	row("first call of a grain", "%d µs", measure.Median(first[0]).Microseconds(),
+		measure.Median(first[1]).Microseconds())
+	row("later calls per second", "%.0f", measure.Median(rates[0]), measure.Median(rates[1]))
 }
 
-func compareSizes(ours, theirs *fleet) {
+func compareSizes(ours, theirs *contender) {
 	firstIndex, firstSize := ours.stored()
 	row("100,000 grains: deviation from an even share", "%.1f %%", 100*ours.populate(100_000),
 		100*theirs.populate(100_000))
@@ -121,19 +115,4 @@ func row[T any](name, format string, figures ...T) {
 		cells[i] = fmt.Sprintf(format, figure)
 	}
 	fmt.Printf("| %s | %s | %s |\n", name, cells[0], cells[1])
-}
-
-func median[T cmp.Ordered](values []T) T {
-	return slices.Sorted(slices.Values(values))[len(values)/2]
-}
-
-func check(err error) {
-	if err != nil {
-		panic(err)
-	}
-}
-
-func must[T any](value T, err error) T {
-	check(err)
-	return value
 }

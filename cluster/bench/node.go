@@ -1,3 +1,5 @@
+//go:build unix
+
 package main
 
 import (
@@ -6,30 +8,35 @@ import (
 	"fmt"
 	"hash/crc32"
 	"log/slog"
+	"net/netip"
 	"os"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 	"github.com/asynkron/protoactor-go/cluster/identitylookup/disthash"
-	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
+	"example.com/raftactor/cluster/internal/servicetest"
+	"example.com/raftactor/internal/harness/proctest"
 )
 
-// settings are those of one process. Without Founders and Join, it uses disthash.
+// settings are those of one process.
 type settings struct {
-	Port                         int
-	ID                           uint64
-	Dir, Address, Founders, Join string
-	Lease                        time.Duration
-	TakeOverWhenRefused          bool
+	proctest.Wiring
+	UsesDisthash        bool
+	Lease               time.Duration
+	TakeOverWhenRefused bool
 	// Kinds is the number of kinds. Zero means one.
 	Kinds int
 }
+
+// portOf returns the port of remoting, which identifies a process.
+func portOf(w proctest.Wiring) int { return int(netip.MustParseAddrPort(w.Remoting).Port()) }
+
+func memberID(port int) string { return fmt.Sprint("member", port) }
 
 // A node is a member of a cluster. Its provider is nil with disthash.
 type node struct {
@@ -46,14 +53,12 @@ func (noProvider) StartClient(*cluster.Cluster) error { return nil }
 func (noProvider) Shutdown(bool) error                { return nil }
 
 func startNode(s settings) (n node) {
-	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-		return slog.New(slog.DiscardHandler)
-	}))
-	system.ID = memberID(s.Port)
+	system, port := servicetest.NewSystem(slog.DiscardHandler), portOf(s.Wiring)
+	system.ID = memberID(port)
 	props := actor.PropsFromFunc(func(ctx actor.Context) {
 		if work, ok := ctx.Message().(*durationpb.Duration); ok {
 			time.Sleep(work.AsDuration())
-			ctx.Respond(wrapperspb.Int32(int32(s.Port)))
+			ctx.Respond(wrapperspb.Int32(int32(port)))
 		}
 	})
 	var kinds []*cluster.Kind
@@ -62,14 +67,11 @@ func startNode(s settings) (n node) {
 		kinds = append(kinds, cluster.NewKind(n.kinds[i], props))
 	}
 	config := cluster.Configure("bench", noProvider{}, disthash.New(),
-		remote.Configure("127.0.0.1", s.Port), cluster.WithKinds(kinds...))
-	if s.Founders != "" || s.Join != "" {
-		n.provider = must(raftcluster.New(raftcluster.Options{
+		servicetest.RemoteConfig(s.Wiring), cluster.WithKinds(kinds...))
+	if !s.UsesDisthash {
+		n.provider = servicetest.Must(raftcluster.New(raftcluster.Options{
 			Lease: s.Lease, TakeOverWhenRefused: s.TakeOverWhenRefused,
-			Raft: raftactor.Options{
-				ID: s.ID, Dir: s.Dir, Address: s.Address, Founders: s.Founders, Join: s.Join,
-				Insecure: true,
-			},
+			Raft: servicetest.RaftOptions(s.Wiring),
 		}))
 		n.provider.Configure(config)
 	}
@@ -108,9 +110,9 @@ func (n node) call(grain string, work time.Duration) (int, error) {
 // stored returns the last index of the group's log, and the size of a backup.
 func (n node) stored() (index uint64, size byteCount) {
 	ctx := context.Background()
-	group := must(n.provider.Group(ctx))
-	check(group.Backup(ctx, &size))
-	return must(group.Status(ctx)).LastIndex, size
+	group := servicetest.Must(n.provider.Group(ctx))
+	servicetest.Check(group.Backup(ctx, &size))
+	return servicetest.Must(group.Status(ctx)).LastIndex, size
 }
 
 type byteCount int

@@ -9,6 +9,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/remote/remoting"
@@ -166,14 +167,14 @@ func TestAMemberRepliesToTheAddressOfItsLeader(t *testing.T) {
 	expectRoute := func(want *stub, then func()) {
 		t.Helper()
 		before := follower.heartbeats.Load()
-		eventually(t, "a heartbeat", func() bool {
+		waittest.Until(t, "a heartbeat", func() bool {
 			header := node.Header{FromIncarnation: 5}
 			leader.send(follower, &node.Heartbeat{Header: header, Round: 1})
 			return follower.heartbeats.Load() > before
 		})
 		then()
 		before = want.entries.Load()
-		eventually(t, "a reply", func() bool {
+		waittest.Until(t, "a reply", func() bool {
 			follower.send(former, &node.HeartbeatReply{})
 			return want.entries.Load() > before
 		})

@@ -13,6 +13,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/node"
 	"example.com/raftactor/remote/remoting"
@@ -58,14 +59,14 @@ func TestAFollowerForwardsBurstsIfBothMembersTakeThem(t *testing.T) {
 		probe.Forwarded.Store(0)
 		client, applied := startEchoes(t, group, hosts, c.transports)
 		proposed := int64(0)
-		eventually(t, "a burst in group "+group, func() bool {
+		waittest.Until(t, "a burst in group "+group, func() bool {
 			proposed += proposeConcurrently(t, client)
 			return !c.wantsBursts || probe.Forwarded.Load() > 0
 		})
 		if got := probe.Forwarded.Load(); got > 0 && !c.wantsBursts {
 			t.Errorf("%s: got %d forwarded bursts, want none", group, got)
 		}
-		eventually(t, "each command once", func() bool { return applied.Load() == 2*proposed })
+		waittest.Until(t, "each command once", func() bool { return applied.Load() == 2*proposed })
 	}
 }
 

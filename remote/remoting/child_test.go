@@ -7,9 +7,6 @@ import (
 	"flag"
 	"io"
 	"log"
-	"net/rpc"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -36,22 +33,15 @@ func TestMain(m *testing.M) {
 
 // settings describe the process of a member.
 type settings struct {
-	ID           raft.ID
-	Members      []raft.Member
-	Dir, CertDir string
-}
-
-// pipes join two directions to one connection.
-type pipes struct {
-	io.Reader
-	io.WriteCloser
+	proctest.Wiring
+	Members []raft.Member
 }
 
 // runMember runs a member with mutual TLS, and serves calls until the standard input ends.
 func runMember(s settings) error {
-	config := configAt(s.Members[s.ID-1].Address)
-	file := func(name string) string { return filepath.Join(s.CertDir, name) }
-	if err := requireTLS(config, file("host.crt"), file("host.key"), file("ca.crt")); err != nil {
+	config := configAt(s.Remoting)
+	certificate, key, ca := s.TLSFiles()
+	if err := requireTLS(config, certificate, key, ca); err != nil {
 		return err
 	}
 	remoting.Prepare(config)
@@ -67,18 +57,14 @@ func runMember(s settings) error {
 		return err
 	}
 	pid, err := raft.Spawn(system.Root, raft.Config{
-		Group: "list", ID: s.ID, Members: s.Members, Store: store, Transport: transport,
+		Group: "list", ID: raft.ID(s.ID), Members: s.Members, Store: store, Transport: transport,
 		Limits:    raft.Limits{SnapshotEntries: 500, RetainEntries: 100}, // outages need snapshots
 		OnFailure: func(err error) { log.Panic(err) },
 	}, func() raft.Machine { return new(list) })
 	if err != nil {
 		return err
 	}
-	if err := rpc.Register(&Member{system, pid, raft.NewClient(system, pid)}); err != nil {
-		return err
-	}
-	rpc.ServeConn(pipes{os.Stdin, os.Stdout})
-	return nil
+	return proctest.Serve(&Member{system, pid, raft.NewClient(system, pid)})
 }
 
 // A list is the state machine of package historytest. A command begins with its value.

@@ -9,6 +9,7 @@ import (
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/node"
 )
 
@@ -64,7 +65,9 @@ func TestAPeerThatIsDownLeaksNoGoroutines(t *testing.T) {
 		a.send(b, &node.Heartbeat{Round: 1})
 		time.Sleep(10 * time.Millisecond)
 	}
-	eventually(t, "no further goroutines", func() bool { return runtime.NumGoroutine() <= before })
+	waittest.Until(t, "no further goroutines", func() bool {
+		return runtime.NumGoroutine() <= before
+	})
 	if strings.Contains(a.log.String(), "failed to connect") {
 		t.Error("remoting has dialed the closed port")
 	}

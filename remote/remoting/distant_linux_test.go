@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor/internal/harness/hosttest"
+	"example.com/raftactor/internal/harness/waittest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/certs"
 	"example.com/raftactor/remote/remoting"
@@ -162,7 +163,7 @@ func (s *distantHost) sendFor(to *distantHost, d time.Duration) (count int64) {
 func (s *distantHost) reach(t *testing.T, to *distantHost) {
 	t.Helper()
 	before := to.received.Load()
-	eventually(t, "a message to "+to.at.Name, func() bool {
+	waittest.Until(t, "a message to "+to.at.Name, func() bool {
 		s.send(to, wrapperspb.Bytes(nil))
 		return to.received.Load() > before
 	})
@@ -170,7 +171,7 @@ func (s *distantHost) reach(t *testing.T, to *distantHost) {
 
 func (s *distantHost) awaitReceived(t *testing.T, want int64) {
 	t.Helper()
-	eventually(t, "all messages", func() bool { return s.received.Load() >= want })
+	waittest.Until(t, "all messages", func() bool { return s.received.Load() >= want })
 }
 
 // reportLoss publishes the event with which Proto.Cluster drops a former process at an address.

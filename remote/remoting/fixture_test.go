@@ -13,6 +13,7 @@ import (
 
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/proxytest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/remote/remoting"
 )
@@ -120,7 +121,7 @@ func (s *stub) forward(to *stub, size int) *request {
 func (s *stub) reach(t *testing.T, to *stub) {
 	t.Helper()
 	before := to.heartbeats.Load()
-	eventually(t, "a heartbeat", func() bool {
+	waittest.Until(t, "a heartbeat", func() bool {
 		s.send(to, &node.Heartbeat{Round: 1})
 		return to.heartbeats.Load() > before
 	})
@@ -177,16 +178,7 @@ func check(t testing.TB, err error) {
 	}
 }
 
-func eventually(t *testing.T, want string, isDone func() bool) {
-	t.Helper()
-	for began := time.Now(); !isDone(); time.Sleep(10 * time.Millisecond) {
-		if time.Since(began) > patience {
-			t.Fatalf("timed out, want %s", want)
-		}
-	}
-}
-
 func awaitCall(t *testing.T, want string, count *atomic.Int64) {
 	t.Helper()
-	eventually(t, want, func() bool { return count.Load() > 0 })
+	waittest.Until(t, want, func() bool { return count.Load() > 0 })
 }

@@ -19,6 +19,7 @@ import (
 	"example.com/raftactor/internal/harness/hosttest"
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/remote/remoting"
 )
 
@@ -138,7 +139,7 @@ func TestAShutdownIsReportedOnce(t *testing.T) {
 // awaitNoConnection waits until the process has no goroutine of a connection that it has dialed.
 func awaitNoConnection(t *testing.T) {
 	t.Helper()
-	eventually(t, "no goroutine of a client", func() bool {
+	waittest.Until(t, "no goroutine of a client", func() bool {
 		var stacks strings.Builder
 		_ = pprof.Lookup("goroutine").WriteTo(&stacks, 1) // a Builder has no errors
 		return !strings.Contains(stacks.String(), "grpcsync.(*CallbackSerializer)") &&
@@ -367,7 +368,9 @@ func TestPrepareRestoresWhatOtherOptionsHaveReplaced(t *testing.T) {
 	pairs := map[string][2]setup{"the server's options": {prepared, twice}}
 	eachPair(t, pairs, func(t *testing.T, a, b *distantHost) {
 		a.send(b, wrapperspb.Bytes(make([]byte, 5<<20)))
-		eventually(t, "an outcome", func() bool { return b.received.Load()+a.losses.Load() > 0 })
+		waittest.Until(t, "an outcome", func() bool {
+			return b.received.Load()+a.losses.Load() > 0
+		})
 		if a.losses.Load() > 0 {
 			t.Error("a frame of 5 MiB has broken the connection")
 		}

@@ -17,6 +17,7 @@ import (
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/internal/raftctl"
 )
 
@@ -202,7 +203,7 @@ func TestAQuietClientFollowsItsGroupToNewHosts(t *testing.T) {
 		})
 		s.stop()
 		s.proxy.Close()
-		eventually(t, "the new voter at the client", func() bool {
+		waittest.Until(t, "the new voter at the client", func() bool {
 			return slices.ContainsFunc(client.Members(), added[k].pid.Equal)
 		})
 	}

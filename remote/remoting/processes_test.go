@@ -6,9 +6,8 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"fmt"
+	"errors"
 	"math/rand/v2"
-	"net/rpc"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -22,83 +21,84 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/historytest"
 	"example.com/raftactor/internal/harness/proctest"
-	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/remote/certs"
 )
 
-// A fleet is a group in three processes, with the history of its calls.
-type fleet struct {
-	t         *testing.T
-	authority *certs.Authority
-	settings  [3]settings
-	processes [3]*proctest.Process
-	clients   [3]atomic.Pointer[rpc.Client]
+// A listGroup is a group in three processes, with the history of its calls.
+type listGroup struct {
+	*proctest.Fleet
+	t       *testing.T
+	members []raft.Member
+	// processes are those of the hosts, for other goroutines than the test's.
+	processes [3]atomic.Pointer[proctest.Process]
 
 	clock, lastValue atomic.Int64
 	mu               sync.Mutex
 	history          []historytest.Operation // guarded by mu
 }
 
-func startFleet(t *testing.T) *fleet {
-	authority, err := certs.NewAuthority()
-	check(t, err)
-	f, certDir := &fleet{t: t, authority: authority}, t.TempDir()
-	check(t, authority.WriteFiles(certDir, "host", "raft://test/host", "127.0.0.1"))
-	var members []raft.Member
-	for k := range f.settings {
-		members = append(members,
-			raft.Member{ID: raft.ID(k + 1), Address: proxytest.FreeAddress(t)})
+// callTimeout leaves a process the time to report the end of its own patience.
+const callTimeout = 2 * patience
+
+func startListGroup(t *testing.T) *listGroup {
+	g := &listGroup{Fleet: proctest.NewFleet(t, 3, proctest.WithTLS), t: t}
+	for _, h := range g.Hosts {
+		g.members = append(g.members, raft.Member{ID: raft.ID(h.ID), Address: h.Remoting})
 	}
-	for k, m := range members {
-		f.settings[k] = settings{ID: m.ID, Members: members, Dir: t.TempDir(), CertDir: certDir}
-		f.start(k)
+	for _, h := range g.Hosts {
+		g.start(h)
 	}
-	return f
+	return g
 }
 
-func (f *fleet) start(k int) {
-	cmd := proctest.Child(f.t, f.settings[k])
-	cmd.Env = append(cmd.Environ(), "GORACE=halt_on_error=1") // a kill would hide the exit code
-	p := proctest.Start(f.t, fmt.Sprint("member ", k+1), cmd)
-	f.processes[k] = p
-	f.clients[k].Store(rpc.NewClient(pipes{p.Output, p.Input}))
+func (g *listGroup) start(h *proctest.Host) {
+	h.Start(proctest.Child(g.t, settings{h.Wiring, g.members}))
+	g.processes[h.Index].Store(h.Process)
 }
 
-// await waits until some processes serve reads, and returns the process of their leader.
-func (f *fleet) await(processes ...int) int {
-	f.t.Helper()
-	var leader int
-	for _, k := range processes {
-		check(f.t, f.clients[k].Load().Call("Member.Leader", patience, &leader))
+// awaitLeader waits until all processes serve reads, and returns the index of their leader.
+func (g *listGroup) awaitLeader() (index int) {
+	g.t.Helper()
+	for _, h := range g.Hosts {
+		id, err := h.Call[int]("Leader", patience, callTimeout)
+		check(g.t, err)
+		if id != 0 {
+			index = id - 1
+		}
 	}
-	return max(leader-1, 0)
+	return index
 }
 
 // call appends a value or reads at a process, and records that.
-func (f *fleet) call(k int, isRead bool) historytest.Outcome {
-	op := historytest.Operation{Call: fmt.Sprint("member ", k+1), Begin: f.clock.Add(1)}
+func (g *listGroup) call(k int, isRead bool) historytest.Outcome {
+	begin, value := g.clock.Add(1), 0
 	if !isRead {
-		op.Value = int(f.lastValue.Add(1))
+		value = int(g.lastValue.Add(1))
 	}
-	if err := f.clients[k].Load().Call("Member.Do", op.Value, &op); err != nil {
+	op, err := g.processes[k].Load().Call[historytest.Operation]("Do", value, callTimeout)
+	if errors.Is(err, proctest.ErrNoReply) {
+		g.t.Error(err)
+	}
+	if err != nil {
 		op.Outcome, op.Detail = historytest.Unknown, err.Error()
 	}
-	op.End = f.clock.Add(1)
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.history = append(f.history, op)
+	op.Call, op.Value, op.Begin, op.End = g.Hosts[k].Name, value, begin, g.clock.Add(1)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.history = append(g.history, op)
 	return op.Outcome
 }
 
 // startLoad calls all processes until stop.
-func (f *fleet) startLoad() (stop func()) {
-	ctx, cancel := context.WithCancel(f.t.Context())
+func (g *listGroup) startLoad() (stop func()) {
+	ctx, cancel := context.WithCancel(g.t.Context())
 	var callers sync.WaitGroup
 	for caller := range 9 {
 		callers.Go(func() {
 			for ctx.Err() == nil {
-				if f.call(caller%3, caller < 3) != historytest.Acknowledged {
+				if g.call(caller%3, caller < 3) != historytest.Acknowledged {
 					time.Sleep(100 * time.Millisecond)
 				}
 				time.Sleep(rand.N(20 * time.Millisecond))
@@ -114,40 +114,42 @@ func (f *fleet) startLoad() (stop func()) {
 // The faults alternate between kills and freezes, of the leader and of a follower.
 func TestKillsAndFreezesLeaveALinearizableHistory(t *testing.T) {
 	sampletest.SkipIfQuick(t)
-	f, faults := startFleet(t), 0
-	stopLoad := f.startLoad()
+	g, faults := startListGroup(t), 0
+	stopLoad := g.startLoad()
 	for range sampletest.Rounds(t, 2) {
 		for range 4 {
-			victim, isKill := (f.await(0, 1, 2)+faults/2%2)%3, faults%2 == 0
+			victim, isKill := (g.awaitLeader()+faults/2%2)%3, faults%2 == 0
 			time.Sleep(rand.N(500 * time.Millisecond))
-			f.interrupt(victim, isKill, rand.N(4*time.Second))
+			g.interrupt(g.Hosts[victim], isKill, rand.N(4*time.Second))
 			faults++
 		}
 	}
-	f.await(0, 1, 2)
+	g.awaitLeader()
 	stopLoad()
 	var final []int
-	for k := range f.clients {
-		check(t, f.clients[k].Load().Call("Member.Values", patience, &final))
-		check(t, historytest.Check(f.history, final))
+	for _, h := range g.Hosts {
+		var err error
+		final, err = h.Call[[]int]("Values", patience, callTimeout)
+		check(t, err)
+		check(t, historytest.Check(g.history, final))
 	}
-	t.Logf("%d faults, %d calls, %d applied commands", faults, len(f.history), len(final))
+	t.Logf("%d faults, %d calls, %d applied commands", faults, len(g.history), len(final))
 }
 
 // interrupt kills or freezes a process. Unless the outage is short, the others must commit during
 // it.
-func (f *fleet) interrupt(victim int, isKill bool, outage time.Duration) {
-	if p := f.processes[victim]; isKill {
-		p.Kill()
-		defer f.start(victim)
+func (g *listGroup) interrupt(victim *proctest.Host, isKill bool, outage time.Duration) {
+	if isKill {
+		victim.Kill()
+		defer g.start(victim)
 	} else {
-		p.Pause()
-		defer p.Resume()
+		victim.Pause()
+		defer victim.Resume()
 	}
 	time.Sleep(outage)
 	if outage > time.Second {
-		eventually(f.t, "a commit during the outage", func() bool {
-			return f.call((victim+1)%3, false) == historytest.Acknowledged
+		waittest.Until(g.t, "a commit during the outage", func() bool {
+			return g.call((victim.Index+1)%3, false) == historytest.Acknowledged
 		})
 	}
 }
@@ -157,13 +159,13 @@ func TestMutualTLSAdmitsOnlyCertificatesOfItsCA(t *testing.T) {
 	if !proctest.IsAlone(t) {
 		return
 	}
-	f := startFleet(t)
-	f.await(0, 1, 2)
+	g := startListGroup(t)
+	g.awaitLeader()
 	other, err := certs.NewAuthority()
 	check(t, err)
 	issuedBy := func(authorities ...*certs.Authority) credentials.TransportCredentials {
 		config := &tls.Config{RootCAs: x509.NewCertPool()}
-		config.RootCAs.AppendCertsFromPEM(f.authority.PEM())
+		config.RootCAs.AppendCertsFromPEM(g.Authority.PEM())
 		for _, a := range authorities {
 			certificate, key, err := a.Issue("raft://test/sender", "127.0.0.1")
 			check(t, err)
@@ -177,12 +179,12 @@ func TestMutualTLSAdmitsOnlyCertificatesOfItsCA(t *testing.T) {
 		sender     credentials.TransportCredentials
 		isAdmitted bool
 	}{
-		"the same CA":    {issuedBy(f.authority), true},
+		"the same CA":    {issuedBy(g.Authority), true},
 		"a different CA": {issuedBy(other), false},
 		"no certificate": {issuedBy(), false},
 		"no TLS":         {insecure.NewCredentials(), false},
 	} {
-		err := connect(t.Context(), f.settings[0].Members[0].Address, test.sender)
+		err := connect(t.Context(), g.Hosts[0].Remoting, test.sender)
 		if (err == nil) != test.isAdmitted {
 			t.Errorf("%s: got the error %v, want admitted: %t", name, err, test.isAdmitted)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/raftpb"
 )
@@ -60,7 +61,7 @@ func TestTheFirstFailedDialAfterARelayPutsRequestsInDoubt(t *testing.T) {
 		}
 	})
 	s.hosts[0].proxy.Close()
-	eventually(t, "a failed dial with nothing in flight", func() bool {
+	waittest.Until(t, "a failed dial with nothing in flight", func() bool {
 		caller.Root.Send(actor.NewPID(s.members[0].Address, s.members[0].Id), &raftpb.GetStatus{})
 		return harmless.Load() > 0
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/internal/raftctl"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/remote/remoting"
@@ -172,7 +173,7 @@ func (s *site) promote(learner *site) {
 // repeat repeats a membership change until its preconditions hold.
 func (s *site) repeat(want string, change func(context.Context) error) {
 	s.t.Helper()
-	eventually(s.t, want, func() bool {
+	waittest.Until(s.t, want, func() bool {
 		err := change(patient(s.t))
 		if !errors.Is(err, raft.ErrFailedPrecondition) {
 			check(s.t, err)
@@ -184,7 +185,7 @@ func (s *site) repeat(want string, change func(context.Context) error) {
 // lead makes the member the leader. A transfer fails if its target is slow.
 func (s *site) lead() {
 	s.t.Helper()
-	eventually(s.t, "a transfer", func() bool {
+	waittest.Until(s.t, "a transfer", func() bool {
 		return s.client.TransferLeadership(patient(s.t), s.id) == nil
 	})
 }

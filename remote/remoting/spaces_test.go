@@ -13,6 +13,7 @@ import (
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/persist"
 	raftremote "example.com/raftactor/remote"
@@ -88,7 +89,7 @@ func TestFoundersThatHaveStoredSpacesFormTheirGroup(t *testing.T) {
 	s[0].expectAddresses(s...)
 
 	// Release 0.9 needs the exact addresses, in case of a rollback.
-	eventually(t, "a log without spaces", func() bool {
+	waittest.Until(t, "a log without spaces", func() bool {
 		found, err := persist.Inspect(s[0].dir)
 		if err != nil || len(found.Members) == 0 {
 			return false // the store is in use

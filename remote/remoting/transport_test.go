@@ -17,6 +17,7 @@ import (
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/node"
 	"example.com/raftactor/remote/remoting"
 	"example.com/raftactor/remote/remoting/internal/wire"
@@ -82,7 +83,9 @@ func TestMistakesInTheWiringNameTheirRemedy(t *testing.T) {
 
 func (h *host) awaitLog(t *testing.T, want string) {
 	t.Helper()
-	eventually(t, "a log of "+want, func() bool { return strings.Contains(h.log.String(), want) })
+	waittest.Until(t, "a log of "+want, func() bool {
+		return strings.Contains(h.log.String(), want)
+	})
 }
 
 // peerGoroutines counts the goroutines of all transports.
@@ -124,10 +127,10 @@ func TestAPeerOutsideEachConfigurationIsForgotten(t *testing.T) {
 	}
 	a, b := startPair(t)
 	a.link.Configure(node.NewConfiguration(node.Member{ID: 2, Address: b.system.Address()}))
-	eventually(t, "one peer", func() bool { return peerGoroutines() == 1 })
+	waittest.Until(t, "one peer", func() bool { return peerGoroutines() == 1 })
 	r := a.forward(b, 1)
 	(<-b.replies)([]byte("reply"))
-	eventually(t, "an outcome", func() bool { return r.answers.Load()+a.losses.Load() > 0 })
+	waittest.Until(t, "an outcome", func() bool { return r.answers.Load()+a.losses.Load() > 0 })
 	b.reach(t, a)
 }
 

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"example.com/raftactor/cluster/internal/servicetest"
 )
 
 // The positions of fields in Linux's /proc/PID/stat, counted from the first one after the name. The
@@ -26,18 +28,18 @@ type cost struct {
 // PostgreSQL. It is zero on a system without Linux's /proc.
 func costOf(pid int) cost {
 	own, children := map[int]cost{}, map[int][]int{}
-	for _, path := range must(filepath.Glob("/proc/[0-9]*/stat")) {
+	for _, path := range servicetest.Must(filepath.Glob("/proc/[0-9]*/stat")) {
 		stat, err := os.ReadFile(path)
 		if err != nil { // the process has ended
 			continue
 		}
 		fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-		field := func(k int) int { return must(strconv.Atoi(fields[k])) }
+		field := func(k int) int { return servicetest.Must(strconv.Atoi(fields[k])) }
 		c := cost{residentBytes: field(residentPagesField) * os.Getpagesize()}
 		for k := range 4 {
 			c.cpu += time.Duration(field(firstTimeField+k)) * statTick
 		}
-		id := must(strconv.Atoi(filepath.Base(filepath.Dir(path))))
+		id := servicetest.Must(strconv.Atoi(filepath.Base(filepath.Dir(path))))
 		own[id], children[field(parentField)] = c, append(children[field(parentField)], id)
 	}
 	var total cost

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	raftcluster "example.com/raftactor/cluster"
+	"example.com/raftactor/cluster/internal/servicetest"
 )
 
 // The grains of both kinds add an Int64Value to their balance, and answer that. Zero is a read.
@@ -94,7 +95,7 @@ func (a *leasedAccount) Receive(ctx actor.Context) {
 		if a.pool != nil {
 			key := []any{cluster.GetClusterIdentity(ctx).Identity, int64(raftcluster.TokenOf(ctx))}
 			row := a.pool.QueryRow(context.Background(), statement, append(key, more...)...)
-			check(row.Scan(&a.balance))
+			servicetest.Check(row.Scan(&a.balance))
 		}
 	}
 	switch m := ctx.Message().(type) {

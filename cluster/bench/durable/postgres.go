@@ -14,6 +14,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"example.com/raftactor/cluster/internal/servicetest"
+	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/platform/loopback"
 )
 
@@ -21,6 +23,7 @@ var errNoPostgres = errors.New("PostgreSQL is missing: install Debian's package 
 
 // postgres is a server with a synchronous standby, on loopback.
 type postgres struct {
+	t             proctest.T
 	programs, dir string
 	owner         *syscall.Credential
 	servers       []*exec.Cmd
@@ -28,35 +31,35 @@ type postgres struct {
 	source string
 }
 
-// startPostgres keeps the data below a directory.
-func startPostgres(dir string) (*postgres, error) {
-	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin") // the pattern is valid
-	if len(found) == 0 {
+func startPostgres(t proctest.T) (*postgres, error) {
+	versions, _ := filepath.Glob("/usr/lib/postgresql/*/bin") // the pattern is valid
+	if len(versions) == 0 {
 		return nil, errNoPostgres
 	}
-	p := &postgres{programs: found[len(found)-1], dir: filepath.Join(dir, "postgres")}
-	check(os.Mkdir(p.dir, 0o700))
+	p := &postgres{t: t, programs: versions[len(versions)-1], dir: t.TempDir()}
 	if os.Geteuid() == 0 { // as which it refuses to run
-		account := must(user.Lookup("postgres"))
-		uid, gid := must(strconv.Atoi(account.Uid)), must(strconv.Atoi(account.Gid))
+		account := servicetest.Must(user.Lookup("postgres"))
+		uid := servicetest.Must(strconv.Atoi(account.Uid))
+		gid := servicetest.Must(strconv.Atoi(account.Gid))
 		p.owner = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
-		check(errors.Join(os.Chown(p.dir, uid, gid), os.Chmod(dir, 0o711)))
+		servicetest.Check(os.Chown(p.dir, uid, gid))
 	}
-	check(p.command("initdb", "-D primary -U bank -A trust --no-sync").Run())
+	servicetest.Check(p.command("initdb", "-D primary -U bank -A trust --no-sync").Run())
 	port := p.serve("primary")
-	check(p.command("pg_basebackup", "-D standby -R -c fast -U bank -h 127.0.0.1 -p "+port).Run())
+	backup := p.command("pg_basebackup", "-D standby -R -c fast -U bank -h 127.0.0.1 -p "+port)
+	servicetest.Check(backup.Run())
 	p.serve("standby")
 
 	ctx := context.Background()
 	p.source = "host=127.0.0.1 user=bank dbname=postgres sslmode=disable port=" + port
-	conn := must(pgx.Connect(ctx, p.source))
+	conn := servicetest.Must(pgx.Connect(ctx, p.source))
 	defer conn.Close(ctx)
-	must(conn.Exec(ctx, createTable))
-	must(conn.Exec(ctx, "ALTER SYSTEM SET synchronous_standby_names = '*'"))
-	must(conn.Exec(ctx, "SELECT pg_reload_conf()"))
-	await("the standby", func() (isSynchronous bool) {
+	servicetest.Must(conn.Exec(ctx, createTable))
+	servicetest.Must(conn.Exec(ctx, "ALTER SYSTEM SET synchronous_standby_names = '*'"))
+	servicetest.Must(conn.Exec(ctx, "SELECT pg_reload_conf()"))
+	poller.Until(t, "the standby is synchronous", func() (isSynchronous bool) {
 		const query = "SELECT count(*) > 0 FROM pg_stat_replication WHERE sync_state = 'sync'"
-		check(conn.QueryRow(ctx, query).Scan(&isSynchronous))
+		servicetest.Check(conn.QueryRow(ctx, query).Scan(&isSynchronous))
 		return isSynchronous
 	})
 	return p, nil
@@ -69,11 +72,11 @@ func (p *postgres) command(name, args string) *exec.Cmd {
 }
 
 func (p *postgres) serve(data string) (port string) {
-	_, port, _ = strings.Cut(must(loopback.Address()), ":")
+	_, port, _ = strings.Cut(servicetest.Must(loopback.Address()), ":")
 	server := p.command("postgres", fmt.Sprintf("-D %s -h 127.0.0.1 -k . -p %s", data, port))
-	check(server.Start())
+	servicetest.Check(server.Start())
 	p.servers = append(p.servers, server)
-	await("PostgreSQL", func() bool {
+	poller.Until(p.t, "PostgreSQL is ready", func() bool {
 		return p.command("pg_isready", "-h 127.0.0.1 -p "+port).Run() == nil
 	})
 	return port

@@ -4,8 +4,12 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
+
+	"example.com/raftactor/cluster/bench/internal/measure"
+	"example.com/raftactor/cluster/internal/servicetest"
+	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/platform/parallel"
 )
 
 // A load is a number of callers, which take turns at some grains.
@@ -43,50 +47,44 @@ type turns struct{ callsPerSecond, cpuMicroseconds []float64 }
 
 // medians leaves out the first turn, which warms up.
 func (t *turns) medians() (callsPerSecond, cpuMicroseconds float64) {
-	return median(t.callsPerSecond[1:]), median(t.cpuMicroseconds[1:])
+	return measure.Median(t.callsPerSecond[1:]), measure.Median(t.cpuMicroseconds[1:])
 }
 
 func ratedGrain(k int) string { return "rate-" + strconv.Itoa(k) }
 
 // startGrains keeps the starts out of the turns, in which a slow load reaches only some grains.
-func (f *fleet) startGrains(kind string) {
+func (c *contender) startGrains(kind string) {
 	const callers = 64
-	inParallel(callers, func(first int) {
-		for k := first; k < ratedGrains; k += callers {
-			must(f.call(kind, ratedGrain(k), 0))
-		}
+	parallel.Each(ratedGrains, callers, func(k int) {
+		servicetest.Must(c.call(kind, ratedGrain(k), 0))
 	})
 }
 
 // takeTurn runs a load for a time, and adds its figures to t.
-func (f *fleet) takeTurn(t *turns, kind string, l load, duration time.Duration) {
-	var calls atomic.Int64
-	cpuBefore, began := usedCPU(), time.Now()
-	inParallel(l.callers, func(int) {
-		for time.Since(began) < duration {
-			must(f.call(kind, ratedGrain(int(calls.Add(1))%l.grains), l.amount))
-		}
+func (c *contender) takeTurn(t *turns, kind string, l load, duration time.Duration) {
+	cpuBefore := usedCPU()
+	count, perSecond := measure.Repeat(l.callers, duration, func(number int) {
+		servicetest.Must(c.call(kind, ratedGrain(number%l.grains), l.amount))
 	})
-	count := float64(calls.Load())
-	t.callsPerSecond = append(t.callsPerSecond, count/time.Since(began).Seconds())
+	t.callsPerSecond = append(t.callsPerSecond, perSecond)
 	cpu := usedCPU() - cpuBefore
 	t.cpuMicroseconds = append(t.cpuMicroseconds, float64(cpu.Microseconds())/count)
 }
 
 // compareRates has the contenders take turns, so that a change of the machine's load hits both.
-func compareRates(f *fleet) {
+func compareRates(c *contender) {
 	fmt.Println("| | durable: calls per second | with a lease | ratio | " +
 		"durable: µs of CPU for a call | with a lease |\n|---|---:|---:|---:|---:|---:|")
-	f.startGrains(durableKind)
-	f.startGrains(leasedKind)
+	c.startGrains(durableKind)
+	c.startGrains(leasedKind)
 	for _, l := range comparedLoads {
-		if l.amount != 0 && f.template.Postgres == "" {
+		if l.amount != 0 && c.template.Postgres == "" {
 			continue
 		}
 		var durable, leased turns
 		for range 1 + *rounds {
-			f.takeTurn(&durable, durableKind, l, comparedTurn)
-			f.takeTurn(&leased, leasedKind, l, comparedTurn)
+			c.takeTurn(&durable, durableKind, l, comparedTurn)
+			c.takeTurn(&leased, leasedKind, l, comparedTurn)
 		}
 		ours, ourCPU := durable.medians()
 		theirs, theirCPU := leased.medians()
@@ -97,7 +95,7 @@ func compareRates(f *fleet) {
 
 // comparePartitions runs one cluster after the other, so that the cost of an idle one does not
 // count for another.
-func comparePartitions(dir string, counts []int) {
+func comparePartitions(t proctest.T, counts []int) {
 	fmt.Print("\n| partitions |")
 	for _, l := range partitionedLoads {
 		fmt.Printf(" %s: per second; µs of CPU |", l.name)
@@ -105,28 +103,28 @@ func comparePartitions(dir string, counts []int) {
 	fmt.Println(" MB in a process without grains |\n|---:|" +
 		strings.Repeat("---:|", len(partitionedLoads)+1))
 	for _, count := range counts {
-		f := startFleet(settings{Dir: dir, Partitions: count})
+		c := found(t, settings{Partitions: count})
 		time.Sleep(spreadTime)
-		emptyBytes := f.residentBytes()
-		f.startGrains(durableKind)
+		emptyBytes := c.residentBytes()
+		c.startGrains(durableKind)
 		fmt.Printf("| %d |", count)
 		for _, l := range partitionedLoads {
-			var t turns
+			var taken turns
 			for range 1 + *rounds {
-				f.takeTurn(&t, durableKind, l, partitionedTurn)
+				c.takeTurn(&taken, durableKind, l, partitionedTurn)
 			}
-			rate, cpu := t.medians()
+			rate, cpu := taken.medians()
 			fmt.Printf(" %s; %.0f |", grouped(int(rate)), cpu)
 		}
 		fmt.Printf(" %.0f |\n", float64(emptyBytes)/1e6)
-		f.stop()
+		c.stop()
 	}
 }
 
 // residentBytes returns the average memory of a member's process.
-func (f *fleet) residentBytes() (bytes int) {
-	for _, p := range f.processes {
-		bytes += costOf(p.Pid).residentBytes
+func (c *contender) residentBytes() (bytes int) {
+	for _, h := range c.Hosts {
+		bytes += costOf(h.PID).residentBytes
 	}
-	return bytes / len(f.processes)
+	return bytes / len(c.Hosts)
 }

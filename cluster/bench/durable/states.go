@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"example.com/raftactor/cluster/bench/internal/measure"
+	"example.com/raftactor/internal/harness/proctest"
 )
 
 // largeLoads are for the grains of largeKind. A negative amount stops the grain, so that each call
@@ -21,16 +24,16 @@ const statesTurn = 300 * time.Millisecond
 const foundings = 5
 
 // A comparison has the figures of one load, from the rounds of all foundings: the rates of the
-// first fleet, and the ratios between fleets.
+// first contender, and the ratios between contenders.
 type comparison struct{ callsPerSecond, secondToFirst, firstToThird []float64 }
 
 // compareStates compares a cluster that keeps its states in memory with one that keeps them on
 // disk. If build is not empty, a third cluster runs that program. A ratio is the median of the
 // rounds' own ratios.
-func compareStates(dir, build string) {
-	contenders := []settings{{}, {StatesOnDisk: true}}
+func compareStates(t proctest.T, build string) {
+	templates := []settings{{}, {StatesOnDisk: true}}
 	if build != "" {
-		contenders = append(contenders, settings{Build: build})
+		templates = append(templates, settings{Build: build})
 	}
 	loads := slices.Concat(comparedLoads, largeLoads)
 	results := map[load]*comparison{}
@@ -38,17 +41,17 @@ func compareStates(dir, build string) {
 		results[l] = &comparison{}
 	}
 	for range foundings {
-		var fleets []*fleet
-		for _, s := range contenders {
-			s.Dir, s.Partitions = dir, *partitions
-			fleets = append(fleets, startFleet(s))
+		var contenders []*contender
+		for _, s := range templates {
+			s.Partitions = *partitions
+			contenders = append(contenders, found(t, s))
 		}
 		time.Sleep(spreadTime)
-		compareFleets(results, fleets, durableKind, comparedLoads)
+		takeTurns(results, contenders, durableKind, comparedLoads)
 		// The other build may lack this kind.
-		compareFleets(results, fleets[:2], largeKind, largeLoads)
-		for _, f := range fleets {
-			f.stop()
+		takeTurns(results, contenders[:2], largeKind, largeLoads)
+		for _, c := range contenders {
+			c.stop()
 		}
 	}
 	fmt.Println("| | calls per second in memory | on disk / in memory | " +
@@ -56,31 +59,31 @@ func compareStates(dir, build string) {
 	for _, l := range loads {
 		c := results[l]
 		fmt.Printf("| %s | %s | %.2f |",
-			l.name, grouped(int(median(c.callsPerSecond))), median(c.secondToFirst))
+			l.name, grouped(int(measure.Median(c.callsPerSecond))), measure.Median(c.secondToFirst))
 		if len(c.firstToThird) > 0 {
-			fmt.Printf(" %.2f", median(c.firstToThird))
+			fmt.Printf(" %.2f", measure.Median(c.firstToThird))
 		}
 		fmt.Println(" |")
 	}
 }
 
-// compareFleets lets the fleets take turns at each load, and adds their figures to the results.
-func compareFleets(results map[load]*comparison, fleets []*fleet, kind string, loads []load) {
-	for _, f := range fleets {
-		f.startGrains(kind)
+// takeTurns lets the contenders take turns at each load, and adds their figures to the results.
+func takeTurns(results map[load]*comparison, contenders []*contender, kind string, loads []load) {
+	for _, c := range contenders {
+		c.startGrains(kind)
 	}
 	for _, l := range loads {
-		taken := make([]turns, len(fleets))
+		taken := make([]turns, len(contenders))
 		for round := range 1 + *rounds {
-			for k := range fleets {
-				k = (k + round) % len(fleets)
-				fleets[k].takeTurn(&taken[k], kind, l, statesTurn)
+			for k := range contenders {
+				k = (k + round) % len(contenders)
+				contenders[k].takeTurn(&taken[k], kind, l, statesTurn)
 			}
 		}
 		c := results[l]
 		c.callsPerSecond = append(c.callsPerSecond, taken[0].callsPerSecond[1:]...)
 		c.secondToFirst = append(c.secondToFirst, taken[1].ratiosTo(taken[0])...)
-		if len(fleets) > 2 {
+		if len(contenders) > 2 {
 			c.firstToThird = append(c.firstToThird, taken[0].ratiosTo(taken[2])...)
 		}
 	}

@@ -3,20 +3,23 @@ package main
 import (
 	"fmt"
 	"time"
+
+	"example.com/raftactor/cluster/bench/internal/measure"
+	"example.com/raftactor/internal/harness/proctest"
 )
 
 // compareWorkers compares a cluster without Options.Raft.SharedWorkers with one that has it. A
 // ratio is the median of the rounds' own ratios.
-func compareWorkers(dir string) {
+func compareWorkers(t proctest.T) {
 	results := map[load]*comparison{}
 	for _, l := range comparedLoads {
 		results[l] = &comparison{}
 	}
 	for range foundings {
-		own := startFleet(settings{Dir: dir, Partitions: *partitions})
-		shared := startFleet(settings{Dir: dir, Partitions: *partitions, SharedWorkers: true})
+		own := found(t, settings{Partitions: *partitions})
+		shared := found(t, settings{Partitions: *partitions, SharedWorkers: true})
 		time.Sleep(spreadTime)
-		compareFleets(results, []*fleet{own, shared}, durableKind, comparedLoads)
+		takeTurns(results, []*contender{own, shared}, durableKind, comparedLoads)
 		own.stop()
 		shared.stop()
 	}
@@ -24,6 +27,6 @@ func compareWorkers(dir string) {
 	for _, l := range comparedLoads {
 		c := results[l]
 		fmt.Printf("| %s | %s | %.2f |\n",
-			l.name, grouped(int(median(c.callsPerSecond))), median(c.secondToFirst))
+			l.name, grouped(int(measure.Median(c.callsPerSecond))), measure.Median(c.secondToFirst))
 	}
 }

@@ -3,7 +3,6 @@ package capacitytest
 import (
 	"cmp"
 	"flag"
-	"os"
 	"path/filepath"
 	"sync/atomic"
 	"testing"
@@ -18,16 +17,15 @@ func TestGrainsHoldMoreDataThanMemory(t *testing.T) {
 	if *megabytes == 0 {
 		sampletest.SkipUnlessAll(t)
 	}
-	data := settings{Grains: cmp.Or(*megabytes, 5) * 100, StateBytes: 10_000}
-	c := begin(t, data)
-	hosts := c.hosts
+	c := begin(t, data{Grains: cmp.Or(*megabytes, 5) * 100, StateBytes: 10_000})
+	founders := c.Members()
 	c.step("a kill", mayFail, func() {
-		c.kill(hosts[1])
-		c.start(hosts[1])
+		founders[1].Kill()
+		c.start(founders[1])
 	})
 	c.step("a rolling restart", mustSucceed, func() {
-		for _, h := range hosts[:3] {
-			c.stop(h)
+		for _, h := range founders {
+			h.Shutdown(patience)
 			began := time.Now()
 			c.start(h)
 			c.awaitCalm()
@@ -35,28 +33,32 @@ func TestGrainsHoldMoreDataThanMemory(t *testing.T) {
 		}
 	})
 	c.step("a join", mustSucceed, func() {
-		c.start(hosts[3])
+		h := c.AddMember()
+		h.Founders = c.Founders
+		c.start(h)
 		c.ask("status", "--all", "--wait", "--joined")
 	})
-	c.step("a departure", mustSucceed, func() { c.stop(hosts[2]) })
+	c.step("a departure", mustSucceed, func() {
+		founders[2].Shutdown(patience)
+		c.Remove(founders[2])
+	})
 	c.audit()
 
-	backup, backedUp := filepath.Join(t.TempDir(), "backup"), make([]atomic.Int64, data.Grains)
+	backup, backedUp := filepath.Join(t.TempDir(), "backup"), make([]atomic.Int64, c.data.Grains)
 	for k := range backedUp {
 		backedUp[k].Store(c.low[k].Load())
 	}
 	c.step("a backup", mustSucceed, func() { c.ask("backup", "--all", backup) })
 	c.close()
-	for _, h := range hosts {
-		if h.process != nil {
-			c.kill(h)
-		}
-		c.check(os.RemoveAll(h.Dir))
+	for _, h := range append(c.Members(), founders[2]) {
+		h.Kill()
+		h.Erase()
 	}
+	c.Hosts = founders
 	began := time.Now()
-	c.raftctl("restore", "--all", backup, hosts[0].Dir)
-	c.start(hosts[:3]...)
-	c = connect(c.fleet, data, ledger{backedUp, c.high})
+	c.raftctl("restore", "--all", backup, founders[0].Dir)
+	c.start(founders...)
+	c = connect(c.site, ledger{backedUp, c.high})
 	defer c.close()
 	c.awaitCalm()
 	c.takeLongestTell() // the backup had probes on their way
@@ -69,17 +71,17 @@ func TestManyLargeGrainsWakeAtOnce(t *testing.T) {
 	if *megabytes == 0 {
 		t.Skip("needs -mb")
 	}
-	c := begin(t, settings{Grains: min(*megabytes, 2000), StateBytes: 300_000})
+	c := begin(t, data{Grains: min(*megabytes, 2000), StateBytes: 300_000})
 	defer c.close()
 	c.step("waking all grains", mayFail, c.wakeAll)
 	c.audit()
 }
 
 // begin starts the founders, and creates the records.
-func begin(t *testing.T, data settings) *client {
-	f := newFleet(t, data)
-	f.start(f.hosts[:3]...)
-	c := connect(f, data, ledger{make([]atomic.Int64, data.Grains), make([]atomic.Int64, data.Grains)})
+func begin(t *testing.T, d data) *client {
+	s := newSite(t, d)
+	s.start(s.Hosts...)
+	c := connect(s, ledger{make([]atomic.Int64, d.Grains), make([]atomic.Int64, d.Grains)})
 	c.awaitCalm()
 	began := time.Now()
 	c.fill()

@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -20,6 +19,10 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	raftcluster "example.com/raftactor/cluster"
+	"example.com/raftactor/cluster/internal/servicetest"
+	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/waittest"
+	"example.com/raftactor/internal/platform/parallel"
 )
 
 // A ledger has the range in which the count of each record must be. It is safe for concurrent use.
@@ -27,30 +30,21 @@ type ledger struct{ low, high []atomic.Int64 }
 
 // A client calls the grains from the test's process.
 type client struct {
-	*fleet
-	settings
+	*site
 	ledger
-	cluster  *cluster.Cluster
-	provider *raftcluster.Provider
+	node *servicetest.Node
 }
 
-func connect(f *fleet, data settings, l ledger) *client {
-	data.Founders, data.Remoting = f.founders, "127.0.0.1:0"
-	c := &client{fleet: f, settings: data, ledger: l}
-	c.cluster, c.provider = configure(actor.NewActorSystem(actor.WithLoggerFactory(
-		func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) })), data)
-	c.cluster.StartClient()
-	return c
+func connect(s *site, l ledger) *client {
+	wiring := proctest.Wiring{Founders: s.Founders, Remoting: "127.0.0.1:0"}
+	return &client{s, l, startNode(settings{Wiring: wiring}, slog.DiscardHandler)}
 }
 
-func (c *client) close() {
-	c.check(c.provider.Close(context.Background()))
-	c.cluster.Remote.Shutdown(true)
-}
+func (c *client) close() { c.check(c.node.Stop(context.Background())) }
 
 func (c *client) add(grain int) error {
 	c.high[grain].Add(1)
-	_, err := c.cluster.Request(fmt.Sprint(grain), "record", wrapperspb.Int64(1))
+	_, err := c.node.Request(fmt.Sprint(grain), "record", wrapperspb.Int64(1))
 	if err == nil {
 		c.low[grain].Add(1)
 	} else if !errors.Is(err, raftcluster.ErrUnknown) {
@@ -60,18 +54,14 @@ func (c *client) add(grain int) error {
 }
 
 func (c *client) fill() {
-	var next atomic.Int64
-	var callers sync.WaitGroup
-	for range 64 {
-		callers.Go(func() {
-			for k := int(next.Add(1)) - 1; k < c.Grains && !c.Failed(); k = int(next.Add(1)) - 1 {
-				if err := c.add(k); err != nil {
-					c.Error(err)
-				}
-			}
-		})
-	}
-	callers.Wait()
+	parallel.Each(c.data.Grains, 64, func(k int) {
+		if c.Failed() {
+			return
+		}
+		if err := c.add(k); err != nil {
+			c.Error(err)
+		}
+	})
 }
 
 // An impact is the effect of a step on the load.
@@ -109,25 +99,25 @@ func (c *client) startLoad() (stop func() impact) {
 
 func (c *client) callAtRandom() error {
 	if rand.IntN(10) > 0 {
-		return c.add(rand.IntN(c.Grains))
+		return c.add(rand.IntN(c.data.Grains))
 	}
-	_, err := c.cluster.Request(fmt.Sprint(rand.IntN(16)), "probe", timestamppb.Now())
+	_, err := c.node.Request(fmt.Sprint(rand.IntN(16)), "probe", timestamppb.Now())
 	return err
 }
 
 // takeLongestTell returns the longest delay of a probe since the last call.
 func (c *client) takeLongestTell() time.Duration {
-	reply, err := c.cluster.Request("sink", "probe", &emptypb.Empty{})
+	reply, err := c.node.Request("sink", "probe", &emptypb.Empty{})
 	c.check(err)
 	return reply.(*durationpb.Duration).AsDuration()
 }
 
-// awaitCalm waits until the replicas are spread over all running members and up to date, and no
+// awaitCalm waits until the replicas are spread over all hosts and up to date, and no
 // message waits.
 func (c *client) awaitCalm() {
 	c.Helper()
-	for began := time.Now(); ; time.Sleep(500 * time.Millisecond) {
-		status := c.provider.Status(c.Context())
+	waittest.Poller{Timeout: patience, Pause: 500 * time.Millisecond}.Retry(c, func() error {
+		status := c.node.Provider.Status(c.Context())
 		isCalm := len(status.Problems) == 0 && len(status.Partitions) > 0
 		holders := map[string]bool{}
 		for _, p := range status.Partitions {
@@ -137,25 +127,24 @@ func (c *client) awaitCalm() {
 			isCalm = isCalm && p.Bytes > 0 && p.Waiting == 0 &&
 				fmt.Sprint(p.Copies) == fmt.Sprint(p.Wanted)
 		}
-		if isCalm && len(holders) == len(c.running()) {
-			c.ask("status", "--all", "--wait")
-			return
+		if len(c.Running()) < len(c.Hosts) {
+			c.Fatalf("only %v still run: %+v", c.Running(), status)
 		}
-		for _, h := range c.hosts {
-			if h.process != nil && h.process.HasEnded() || time.Since(began) > patience {
-				c.Fatalf("the cluster does not calm down: %+v", status)
-			}
+		if !isCalm || len(holders) != len(c.Hosts) {
+			return fmt.Errorf("the cluster is not calm: %+v", status)
 		}
-	}
+		return nil
+	})
+	c.ask("status", "--all", "--wait")
 }
 
 func (c *client) wakeAll() {
-	for first := 0; first < c.Grains; first += wakeBatch {
-		_, err := c.cluster.Request(fmt.Sprint(first), "waker", wrapperspb.Int64(1),
+	for first := 0; first < c.data.Grains; first += wakeBatch {
+		_, err := c.node.Request(fmt.Sprint(first), "waker", wrapperspb.Int64(1),
 			cluster.WithTimeout(5*time.Minute))
 		c.check(err)
 	}
-	for k := range c.Grains {
+	for k := range c.data.Grains {
 		c.low[k].Add(1)
 		c.high[k].Add(1)
 	}
@@ -164,17 +153,17 @@ func (c *client) wakeAll() {
 // audit reads all records.
 func (c *client) audit() {
 	found := 0
-	for g, err := range raftcluster.Grains[record](c.Context(), c.provider, "record") {
+	for g, err := range raftcluster.Grains[record](c.Context(), c.node.Provider, "record") {
 		c.check(err)
 		k, _ := strconv.Atoi(g.Identity)
 		low, high := c.low[k].Load(), c.high[k].Load()
-		isDataRight := bytes.Equal(g.State.Data, c.dataOf(g.Identity))
+		isDataRight := bytes.Equal(g.State.Data, c.data.dataOf(g.Identity))
 		if found++; g.State.Count < low || g.State.Count > high || !isDataRight {
 			c.Fatalf("record %d has the count %d, want %d to %d; its data is right: %t",
 				k, g.State.Count, low, high, isDataRight)
 		}
 	}
-	if found != c.Grains {
-		c.Errorf("got %d records, want %d", found, c.Grains)
+	if found != c.data.Grains {
+		c.Errorf("got %d records, want %d", found, c.data.Grains)
 	}
 }

@@ -2,29 +2,23 @@ package capacitytest
 
 import (
 	"bytes"
-	"context"
 	"fmt"
-	"io"
-	"log"
+	"log/slog"
 	"math/rand/v2"
-	"net/netip"
 	"os"
-	"os/signal"
 	"strconv"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
-	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"example.com/raftactor"
 	raftcluster "example.com/raftactor/cluster"
+	"example.com/raftactor/cluster/internal/servicetest"
 	"example.com/raftactor/internal/harness/proctest"
 )
 
@@ -37,57 +31,42 @@ const (
 	wakeBatch = 2000
 )
 
-// settings are those of one process. A client has no Dir.
+// data describes the records.
+type data struct{ Grains, StateBytes int }
+
+// settings are those of one process.
 type settings struct {
-	ID                                     uint64
-	Dir, Address, Founders, Join, Remoting string
-	Grains, StateBytes                     int
+	proctest.Wiring
+	data
 }
 
 func TestMain(m *testing.M) {
 	if s, isChild := proctest.Settings[settings](); isChild {
-		serve(s)
+		running, n := proctest.Running(), startNode(s, slog.NewTextHandler(os.Stderr, nil))
+		<-running.Done()
+		n.Shutdown(true)
 		return
 	}
 	m.Run()
 }
 
-// serve runs a member until SIGTERM, or the end of the standard input.
-func serve(s settings) {
-	running, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin)
-		stop()
-	}()
-	c, _ := configure(actor.NewActorSystem(), s)
-	c.StartMember()
-	<-running.Done()
-	c.Shutdown(true)
-}
-
-func configure(system *actor.ActorSystem, s settings) (*cluster.Cluster, *raftcluster.Provider) {
-	o := raftcluster.Options{Raft: raftactor.Options{
-		ID: s.ID, Dir: s.Dir, Address: s.Address, Founders: s.Founders, Join: s.Join, Insecure: true,
-	}}
-	var kinds []*cluster.Kind
+// startNode starts a member, or a client that does not know the kinds.
+func startNode(s settings, logs slog.Handler) *servicetest.Node {
+	config := servicetest.Config{
+		Name: "capacity", Options: raftcluster.Options{Raft: servicetest.RaftOptions(s.Wiring)},
+		Remoting: servicetest.RemoteConfig(s.Wiring), RequestTimeout: callTimeout,
+	}
 	if s.Dir != "" {
-		o.Durable = []string{"record", "waker", "probe"}
-		o.StatesOnDisk, o.MemoryBytesMax = true, heapLimitBytes
-		kinds = []*cluster.Kind{
-			cluster.NewKind("record", actor.PropsFromProducer(s.newRecord)),
-			cluster.NewKind("waker", actor.PropsFromFunc(s.wake)),
-			cluster.NewKind("probe", actor.PropsFromProducer(newProbe)),
+		config.Options.Durable = []string{"record", "waker", "probe"}
+		config.Options.StatesOnDisk, config.Options.MemoryBytesMax = true, heapLimitBytes
+		config.Kinds = map[string]actor.Producer{
+			"record": s.newRecord, "probe": newProbe,
+			"waker": func() actor.Actor { return actor.ReceiveFunc(s.wake) },
 		}
 	}
-	provider, err := raftcluster.New(o)
-	if err != nil {
-		log.Fatal(err)
-	}
-	at := netip.MustParseAddrPort(s.Remoting)
-	return cluster.New(system, cluster.Configure("capacity", nil, nil,
-		remote.Configure(at.Addr().String(), int(at.Port())),
-		cluster.WithKinds(kinds...), cluster.WithRequestTimeout(callTimeout),
-		provider.Configure)), provider
+	n := servicetest.NewNode(servicetest.NewSystem(logs), config)
+	n.Start()
+	return n
 }
 
 // A record is the state of a grain whose identity is a number.
@@ -97,23 +76,23 @@ type record struct {
 }
 
 // dataOf returns the data of a record, which has StateBytes in JSON.
-func (s settings) dataOf(identity string) []byte {
+func (d data) dataOf(identity string) []byte {
 	var seed [32]byte
 	copy(seed[:], identity)
-	data := make([]byte, s.StateBytes/4*3)
-	_, _ = rand.NewChaCha8(seed).Read(data)
-	return data
+	random := make([]byte, d.StateBytes/4*3)
+	_, _ = rand.NewChaCha8(seed).Read(random)
+	return random
 }
 
 // newRecord returns a grain that adds each message to its count.
-func (s settings) newRecord() actor.Actor {
+func (d data) newRecord() actor.Actor {
 	var state record
 	return actor.ReceiveFunc(func(ctx actor.Context) {
 		switch m := ctx.Message().(type) {
 		case *actor.Started:
 			raftcluster.Keep(ctx, &state)
 		case *wrapperspb.Int64Value:
-			want := s.dataOf(cluster.GetClusterIdentity(ctx).Identity)
+			want := d.dataOf(cluster.GetClusterIdentity(ctx).Identity)
 			if state.Count > 0 && !bytes.Equal(state.Data, want) {
 				panic("the state is wrong")
 			}
@@ -125,13 +104,13 @@ func (s settings) newRecord() actor.Actor {
 }
 
 // wake adds one to a batch of records, beginning with the number in its identity.
-func (s settings) wake(ctx actor.Context) {
+func (d data) wake(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		raftcluster.Keep(ctx, new(struct{}))
 	case *wrapperspb.Int64Value:
 		first, _ := strconv.Atoi(cluster.GetClusterIdentity(ctx).Identity)
-		for k := first; k < min(first+wakeBatch, s.Grains); k++ {
+		for k := first; k < min(first+wakeBatch, d.Grains); k++ {
 			raftcluster.Tell(ctx, "record", fmt.Sprint(k), m)
 		}
 		ctx.Respond(m)

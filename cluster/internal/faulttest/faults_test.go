@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"example.com/raftactor/internal/harness/proctest"
 )
 
 var (
@@ -16,79 +18,79 @@ var (
 // A fault hits a member, and then lets the cluster recover.
 type fault struct {
 	name  string
-	cause func(f *fleet, victim *member)
+	cause func(t *trial, victim *proctest.Host)
 }
 
 var faults = []fault{
-	{"kill and restart", func(f *fleet, victim *member) {
+	{"kill and restart", func(t *trial, victim *proctest.Host) {
 		victim.Kill()
-		f.start(victim)
+		t.start(victim)
 	}},
-	{"kill and replace", func(f *fleet, victim *member) {
+	{"kill and replace", func(t *trial, victim *proctest.Host) {
 		victim.Kill()
-		f.drop(victim)
-		f.join()
+		t.drop(victim)
+		t.join()
 	}},
 	{"pause", pause},
-	{"partition", func(f *fleet, victim *member) {
-		f.network.isolate(victim.Address)
+	{"partition", func(t *trial, victim *proctest.Host) {
+		t.network.isolate(victim)
 		time.Sleep(2 * lease)
-		f.awaitWrites()
-		f.network.isolate("")
+		t.awaitWrites()
+		t.network.Heal()
 	}},
-	{"pause of the majority", func(f *fleet, survivor *member) {
-		others := slices.DeleteFunc(slices.Clone(f.members),
-			func(m *member) bool { return m == survivor })
-		for _, m := range others {
-			m.Pause()
+	{"pause of the majority", func(t *trial, survivor *proctest.Host) {
+		others := slices.DeleteFunc(slices.Clone(t.Hosts),
+			func(h *proctest.Host) bool { return h == survivor })
+		for _, h := range others {
+			h.Pause()
 		}
 		time.Sleep(lease * 3 / 2)
-		for _, m := range others {
-			m.Resume()
+		for _, h := range others {
+			h.Resume()
 		}
 	}},
-	{"join", func(f *fleet, victim *member) {
-		if len(f.members) == 5 {
-			leave(f, victim)
+	{"join", func(t *trial, victim *proctest.Host) {
+		if len(t.Hosts) == 5 {
+			leave(t, victim)
 		}
-		f.join()
+		t.join()
 	}},
-	{"leave", func(f *fleet, victim *member) {
-		if leave(f, victim); len(f.members) < 3 {
-			f.join()
+	{"leave", func(t *trial, victim *proctest.Host) {
+		if leave(t, victim); len(t.Hosts) < 3 {
+			t.join()
 		}
 	}},
 }
 
 // pause lasts until all grains of the victim have successors.
-func pause(f *fleet, victim *member) {
+func pause(t *trial, victim *proctest.Host) {
 	victim.Pause()
 	time.Sleep(lease)
-	f.awaitWrites()
+	t.awaitWrites()
 	victim.Resume()
 }
 
-func leave(f *fleet, victim *member) {
-	f.check(victim.Input.Close())
-	f.drop(victim)
+func leave(t *trial, victim *proctest.Host) {
+	t.check(victim.Input.Close())
+	t.drop(victim)
 }
 
-func TestNoStaleCopyWritesAndNoTokenGoesBack(t *testing.T) {
-	t.Parallel()
-	t.Logf("to repeat the faults: -seed %d -rounds %d", *seed, *rounds)
-	random, f := rand.New(rand.NewPCG(*seed, 0)), newFleet(t, true)
+func TestNoStaleCopyWritesAndNoTokenGoesBack(test *testing.T) {
+	test.Parallel()
+	test.Logf("to repeat the faults: -seed %d -rounds %d", *seed, *rounds)
+	random, t := rand.New(rand.NewPCG(*seed, 0)), newTrial(test, true)
 	var order []int
 	for round := range *rounds {
 		if round%len(faults) == 0 {
 			order = random.Perm(len(faults))
 		}
 		next, began := faults[order[round%len(faults)]], time.Now()
-		t.Logf("round %d: %s among %d members", round+1, next.name, len(f.members))
-		next.cause(f, f.members[random.IntN(len(f.members))])
-		f.settle()
+		t.Logf("round %d: %s among %d members", round+1, next.name, len(t.Hosts))
+		next.cause(t, t.Hosts[random.IntN(len(t.Hosts))])
+		t.settle()
 		t.Logf("all grains work after %v", time.Since(began).Round(time.Millisecond))
 	}
-	violations, summary := f.database.check()
+	violations, summary := t.database.check()
 	t.Log(summary)
 	for _, violation := range violations {
 		t.Error(violation)
@@ -96,17 +98,17 @@ func TestNoStaleCopyWritesAndNoTokenGoesBack(t *testing.T) {
 }
 
 // This shows that the test above can fail, and that a lease alone protects no data.
-func TestStaleCopiesWriteWithoutTheFence(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t, false)
-	for round := 0; f.database.countStaleWrites() == 0; round++ {
+func TestStaleCopiesWriteWithoutTheFence(test *testing.T) {
+	test.Parallel()
+	t := newTrial(test, false)
+	for round := 0; t.database.countStaleWrites() == 0; round++ {
 		if round == 20 {
 			t.Fatalf("no stale copy has written after %d pauses", round)
 		}
-		pause(f, f.members[round%len(f.members)])
-		f.settle()
+		pause(t, t.Hosts[round%len(t.Hosts)])
+		t.settle()
 	}
-	violations, summary := f.database.check()
+	violations, summary := t.database.check()
 	if t.Log(summary, violations); len(violations) == 0 {
 		t.Error("the check has found no violation")
 	}

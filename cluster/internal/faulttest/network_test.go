@@ -1,69 +1,48 @@
 package faulttest
 
 import (
-	"bytes"
-	"net"
-	"sync"
+	"bufio"
+	"encoding/binary"
+	"regexp"
+
+	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
-// A network has a proxy at the raft address of each process. Remoting and the database stay
-// reachable during a partition, which is the worst case: a stale copy gets requests, and can write.
+// A network has a proxy at the raft address of each host, and knows the hosts by these addresses.
+// Remoting and the database stay reachable during a partition, which is the worst case: a stale
+// copy gets requests, and can write.
 type network struct {
-	mu      sync.Mutex
-	changed *sync.Cond
-	// isolated is the address of the process that is cut off, or empty. Guarded by mu.
-	isolated string
+	*proxytest.Network
+	addresses []string
 }
 
-func newNetwork() *network {
-	n := &network{}
-	n.changed = sync.NewCond(&n.mu)
-	return n
+// addProxy puts a new host behind a proxy.
+func (t *trial) addProxy(h *proctest.Host) {
+	h.Listen = proxytest.FreeAddress(t)
+	_, err := t.network.Listen(h.Address, h.Address, h.Listen, identifyByHello)
+	t.check(err)
+	t.network.addresses = append(t.network.addresses, h.Address)
 }
 
-func (n *network) isolate(address string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.isolated = address
-	n.changed.Broadcast()
+func (n *network) isolate(h *proctest.Host) {
+	own, silence := []string{h.Address}, proxytest.Condition{IsSilent: true}
+	n.Set(own, n.addresses, silence)
+	n.Set(n.addresses, own, silence)
 }
 
-// proxy passes connections on until the listener is closed.
-func (n *network) proxy(l net.Listener, target string) {
-	for {
-		accepted, err := l.Accept()
-		if err != nil {
-			return
-		}
-		go n.serve(accepted, target)
-	}
-}
+var loopbackAddress = regexp.MustCompile(`127\.0\.0\.1:\d{5}`)
 
-func (n *network) serve(accepted net.Conn, target string) {
-	defer accepted.Close()
-	dialed, err := net.Dial("tcp", target)
+// identifyByHello returns the first address in a link's first frame, which is that of the dialer.
+// remote/PROTOCOL.md has the layout.
+func identifyByHello(client, _ *proxytest.End) (string, error) {
+	const preambleBytes, lengthBytes = 8, 4
+	reader := bufio.NewReader(client.Reader)
+	client.Reader = reader
+	header, err := reader.Peek(preambleBytes + lengthBytes)
 	if err != nil {
-		return
+		return "", err
 	}
-	defer dialed.Close()
-	var hello []byte // guarded by n.mu; it has the addresses of both ends
-	forward := func(from, to net.Conn) {
-		defer to.Close()
-		for buffer := make([]byte, 16<<10); ; {
-			count, err := from.Read(buffer)
-			n.mu.Lock()
-			if from == accepted && len(hello) < 64 {
-				hello = append(hello, buffer[:count]...)
-			}
-			for n.isolated != "" && bytes.Contains(hello, []byte(n.isolated)) {
-				n.changed.Wait()
-			}
-			n.mu.Unlock()
-			if _, failure := to.Write(buffer[:count]); err != nil || failure != nil {
-				return
-			}
-		}
-	}
-	go forward(accepted, dialed)
-	forward(dialed, accepted)
+	hello, err := reader.Peek(len(header) + int(binary.LittleEndian.Uint32(header[preambleBytes:])))
+	return string(loopbackAddress.Find(hello)), err
 }

@@ -25,17 +25,17 @@ var programs = []service.Program{service.Actors, service.Grains}
 
 // event runs a step that starts a new process on a host, and checks the reconnects. It returns the
 // time until that process was served.
-func (f *fleet) event(name string, k int, mayFail bool, stop func(*process)) time.Duration {
-	f.t.Helper()
-	before := f.tally()
-	stop(f.current[k])
-	f.start(k)
-	started := f.current[k].started
-	f.awaitServed(started)
+func (s *site) event(name string, k int, mayFail bool, stop func(*process)) time.Duration {
+	s.t.Helper()
+	before := s.tally()
+	stop(s.current[k])
+	s.start(k)
+	started := s.current[k].started
+	s.awaitServed(started)
 	took := time.Since(started)
-	f.awaitCalm()
+	s.awaitCalm()
 
-	after, most := f.tally(), 0
+	after, most := s.tally(), 0
 	for pair, connects := range after.connects {
 		reconnects := connects - before.connects[pair]
 		if pair[0] == k || pair[1] == k {
@@ -44,53 +44,53 @@ func (f *fleet) event(name string, k int, mayFail bool, stop func(*process)) tim
 		most = max(most, reconnects)
 	}
 	failures := after.failures - before.failures
-	f.t.Logf("%s of host %d: served after %.1f s, %d of %d calls failed, at most %d reconnects",
+	s.t.Logf("%s of host %d: served after %.1f s, %d of %d calls failed, at most %d reconnects",
 		name, k+1, took.Seconds(), failures, failures+after.successes-before.successes, most)
 	if most > reconnectsMax {
-		f.t.Errorf("got %d reconnects of one pair, want at most %d", most, reconnectsMax)
+		s.t.Errorf("got %d reconnects of one pair, want at most %d", most, reconnectsMax)
 	}
 	if failures > 0 && !mayFail {
-		f.t.Errorf("got %d failed calls, want none: %s", failures, after.lastFailure)
+		s.t.Errorf("got %d failed calls, want none: %s", failures, after.lastFailure)
 	}
 	return took
 }
 
-func (f *fleet) restart(k int, downtime time.Duration) {
-	f.t.Helper()
-	f.event("restart", k, false, func(p *process) {
+func (s *site) restart(k int, downtime time.Duration) {
+	s.t.Helper()
+	s.event("restart", k, false, func(p *process) {
 		p.Stop()
-		f.network.Hosts[k].Down()
+		s.network.Hosts[k].Down()
 		time.Sleep(downtime)
 	})
 }
 
-func (f *fleet) kill(k int, downtime time.Duration) {
-	f.t.Helper()
-	f.event("kill", k, true, func(p *process) {
-		f.network.Hosts[k].Down()
+func (s *site) kill(k int, downtime time.Duration) {
+	s.t.Helper()
+	s.event("kill", k, true, func(p *process) {
+		s.network.Hosts[k].Down()
 		p.Kill()
 		time.Sleep(downtime)
 	})
 }
 
 // replace starts a process with the same name and directory at a different IP address.
-func (f *fleet) replace(k int, downtime time.Duration) {
-	f.t.Helper()
-	took := f.event("replacement", k, true, func(p *process) {
-		f.network.Hosts[k].Cut()
+func (s *site) replace(k int, downtime time.Duration) {
+	s.t.Helper()
+	took := s.event("replacement", k, true, func(p *process) {
+		s.network.Hosts[k].Cut()
 		p.Kill()
 		time.Sleep(downtime)
-		f.network.Hosts[k].Replace()
+		s.network.Hosts[k].Replace()
 	})
 	if took > replacementTimeMax {
-		f.t.Errorf("the new host is served after %v, want at most %v", took, replacementTimeMax)
+		s.t.Errorf("the new host is served after %v, want at most %v", took, replacementTimeMax)
 	}
 }
 
 // watchGoroutines returns a function that waits until each host is back at its present level.
-func (f *fleet) watchGoroutines() (awaitLevel func()) {
+func (s *site) watchGoroutines() (awaitLevel func()) {
 	const slack = 16 // for a different number of leaderships; gRPC gets none
-	goroutines := func(k int) service.Goroutines { return f.current[k].report.Load().Goroutines }
+	goroutines := func(k int) service.Goroutines { return s.current[k].report.Load().Goroutines }
 	var levels [hostCount]service.Goroutines
 	for k := range levels {
 		levels[k] = goroutines(k)
@@ -98,8 +98,8 @@ func (f *fleet) watchGoroutines() (awaitLevel func()) {
 	return func() {
 		for k, level := range levels {
 			var got service.Goroutines
-			defer func() { f.t.Logf("goroutines of host %d: %+v, at first %+v", k+1, got, level) }()
-			f.await(fmt.Sprintf("the goroutines of host %d at their level", k+1), func() bool {
+			defer func() { s.t.Logf("goroutines of host %d: %+v, at first %+v", k+1, got, level) }()
+			s.await(fmt.Sprintf("the goroutines of host %d at their level", k+1), func() bool {
 				got = goroutines(k)
 				return got.OfGRPC <= level.OfGRPC && got.All <= level.All+slack
 			})
@@ -118,21 +118,20 @@ func TestRestartsKillsAndReplacedHosts(t *testing.T) {
 		for _, program := range programs {
 			t.Run(fmt.Sprint(program, "/", roundTrip), func(t *testing.T) {
 				t.Parallel()
-				f, random := newFleet(t, program, hostCount, roundTrip), rand.New(rand.NewPCG(1, 1))
+				s, random := newSite(t, program, hostCount, roundTrip), rand.New(rand.NewPCG(1, 1))
 				upTo := func(d time.Duration) time.Duration {
 					return time.Duration(random.Int64N(int64(d)))
 				}
-				f.useTLS()
-				f.startAll()
-				awaitLevel := f.watchGoroutines()
+				s.startAll()
+				awaitLevel := s.watchGoroutines()
 				for n := range restarts {
-					f.restart(n%hostCount, upTo(3*time.Second))
+					s.restart(n%hostCount, upTo(3*time.Second))
 				}
 				for n := range kills { // the first host would collect the leaks of all
-					f.kill(1+n%(hostCount-1), 2*time.Second+upTo(4*time.Second))
+					s.kill(1+n%(hostCount-1), 2*time.Second+upTo(4*time.Second))
 				}
 				for _, k := range replaced {
-					f.replace(k, upTo(15*time.Second))
+					s.replace(k, upTo(15*time.Second))
 				}
 				awaitLevel()
 			})

@@ -14,7 +14,6 @@ import (
 	"example.com/raftactor/internal/harness/hosttest"
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/suites/proceduretest"
-	"example.com/raftactor/remote/certs"
 )
 
 // A manual has the sections of the configuration in docs/operating/proxies.md.
@@ -42,38 +41,26 @@ func replace(t *testing.T, section string, pairs ...string) string {
 	return strings.NewReplacer(pairs...).Replace(section)
 }
 
-// proxies are the HAProxy processes of a fleet: a sidecar on each host, and a balancer on a further
+// proxies are the HAProxy processes of a site: a sidecar on each host, and a balancer on a further
 // host. The links use TLS, with certificates that also name the balancer.
 type proxies struct {
-	*fleet
+	*site
 	manual   manual
 	balancer *hosttest.Host
-	certDir  string
 	// hidesMembers closes the ports of the members' links to the client.
 	hidesMembers bool
 	sidecars     [hostCount]*proctest.Process
 }
 
 func newProxies(t *testing.T, program service.Program) *proxies {
-	f := newFleet(t, program, hostCount+1, 0)
-	f.current = f.current[:hostCount]
-	f.settings.Remoting = f.settings.Remoting[:hostCount]
-	p := &proxies{
-		fleet: f, manual: readManual(t), balancer: f.network.Hosts[hostCount], certDir: t.TempDir(),
+	s := newSite(t, program, hostCount+1, 0)
+	s.hasSidecars, s.settings.SecuresLinks = true, true
+	s.settings.InsecureRemoting = true // as in a service mesh
+	p := &proxies{site: s, manual: readManual(t), balancer: s.network.Hosts[hostCount]}
+	for _, h := range s.Members() {
+		h.Certify(p.balancer.Name)
 	}
-	f.proxies = p
-	authority, err := certs.NewAuthority()
-	check(t, err)
-	for _, h := range f.network.Hosts[:service.MemberCount] {
-		identity := "raft://test/" + h.Name
-		check(t, authority.WriteFiles(p.certDir, h.Name, identity, h.Name, p.balancer.Name))
-	}
-	check(t, authority.WriteFiles(p.certDir, f.network.Hosts[client].Name, "raft://test"))
 	return p
-}
-
-func (p *proxies) certificate(k int) string {
-	return filepath.Join(p.certDir, p.network.Hosts[k].Name)
 }
 
 // startAll starts the sidecars, and then the processes.
@@ -81,53 +68,51 @@ func (p *proxies) startAll() {
 	for k := range p.sidecars {
 		p.startSidecar(k)
 	}
-	p.fleet.startAll()
+	p.site.startAll()
 }
 
 func (p *proxies) startSidecar(k int) {
 	host, config := p.network.Hosts[k], p.manual.defaults
-	ports := map[string]service.Port{
-		"link": p.settings.Links[k], "remoting": p.settings.Remoting[k],
-	}
+	ports := map[string]string{"link": p.Hosts[k].Listen, "remoting": p.Hosts[k].RemotingListen}
 	var last string
-	for name, port := range ports {
+	for name, listen := range ports {
 		var addresses []string
 		for i, from := range p.network.Hosts {
 			if i != client || name != "link" || !p.hidesMembers {
-				addresses = append(addresses, host.AddressFrom(from, hosttest.Port(port)))
+				addresses = append(addresses, host.AddressFrom(from, listen))
 			}
 		}
 		last = addresses[len(addresses)-1]
 		config += replace(p.t, p.manual.sidecar, "listen sidecar", "listen "+name,
-			"bind :7001", "bind "+strings.Join(addresses, ","), "127.0.0.1:7101", port.Listen)
+			"bind :7001", "bind "+strings.Join(addresses, ","), "127.0.0.1:7101", listen)
 	}
-	p.sidecars[k] = p.run("the sidecar of "+host.Name, config, last)
+	p.sidecars[k] = runHAProxy(p.t, "the sidecar of "+host.Name, config, last)
 }
 
 // startBalancer starts the balancer, and makes it the only address that the client is given.
 func (p *proxies) startBalancer() *proctest.Process {
-	port := p.settings.Links[hostCount]
-	address := p.balancer.AddressFrom(p.network.Hosts[client], hosttest.Port(port))
+	port := p.balancer.NewPort()
+	address := p.balancer.AddressFrom(p.network.Hosts[client], port.Listen)
 	pairs := []string{"bind :7001", "bind " + address}
-	for k, link := range p.settings.Links[:service.MemberCount] {
+	for k, h := range p.Members() {
 		pairs = append(pairs, fmt.Sprintf("db%d:7001", k+1),
-			p.network.Hosts[k].AddressFrom(p.balancer, hosttest.Port(link)))
+			p.network.Hosts[k].AddressFrom(p.balancer, h.Listen))
 	}
-	p.settings.Balancer = port.Advertised
+	p.settings.Contacts, p.Hosts[client].Founders = port.Advertised, ""
 	config := p.manual.defaults + replace(p.t, p.manual.balancer, pairs...)
-	return p.run("the balancer", config, address)
+	return runHAProxy(p.t, "the balancer", config, address)
 }
 
-// run starts HAProxy, and waits until it listens at an address.
-func (p *proxies) run(name, config, address string) *proctest.Process {
-	file := filepath.Join(p.t.TempDir(), "haproxy.cfg")
-	check(p.t, os.WriteFile(file, []byte(config), 0o600))
+// runHAProxy starts HAProxy, and waits until it listens at an address.
+func runHAProxy(t *testing.T, name, config, address string) *proctest.Process {
+	file := filepath.Join(t.TempDir(), "haproxy.cfg")
+	check(t, os.WriteFile(file, []byte(config), 0o600))
 	cmd := exec.Command("haproxy", "-db", "-n", "200", "-f", file)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	process := proctest.Start(p.t, name, cmd)
-	p.await("the port of "+name, func() bool {
+	process := proctest.Start(t, name, cmd)
+	poller.Until(t, "the port of "+name, func() bool {
 		if process.HasEnded() {
-			p.t.Fatalf("%s has ended", name)
+			t.Fatalf("%s has ended", name)
 		}
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil

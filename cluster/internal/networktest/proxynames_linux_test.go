@@ -31,8 +31,7 @@ func expectOrdinaryNames(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			enterHost(t, c.hosts)
 			greetAt(t, c.server)
-			p := &proxies{fleet: &fleet{t: t}}
-			p.run(name, m.defaults+c.section+"\n", "127.0.1.1:7001")
+			runHAProxy(t, name, m.defaults+c.section+"\n", "127.0.1.1:7001")
 			for range 3 { // the balancer takes its servers in turn
 				conn, err := net.Dial("tcp", outsideIP+":7001")
 				check(t, err)

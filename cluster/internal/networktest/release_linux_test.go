@@ -10,6 +10,11 @@ import (
 	"example.com/raftactor/internal/suites/proceduretest"
 )
 
+// serviceDirs have the service, and the tools that it imports.
+var serviceDirs = []string{
+	"cluster/internal/networktest", "cluster/internal/servicetest", "internal/harness",
+}
+
 // buildLastRelease returns today's service, built with the last release.
 func buildLastRelease(t *testing.T) (executable string) {
 	root, release := proceduretest.Root(t), t.TempDir()
@@ -21,9 +26,10 @@ func buildLastRelease(t *testing.T) (executable string) {
 	archive := filepath.Join(release, "release.tar")
 	run("git", "-C", root, "archive", "-o", archive, proceduretest.LastRelease)
 	run("tar", "-xf", archive, "-C", release)
-	const dir = "cluster/internal/networktest"
-	check(t, os.RemoveAll(filepath.Join(release, dir)))
-	check(t, os.CopyFS(filepath.Join(release, dir), os.DirFS(filepath.Join(root, dir))))
+	for _, dir := range serviceDirs {
+		check(t, os.RemoveAll(filepath.Join(release, dir)))
+		check(t, os.CopyFS(filepath.Join(release, dir), os.DirFS(filepath.Join(root, dir))))
+	}
 	executable = filepath.Join(release, "service")
 	run("go", "-C", filepath.Join(release, "cluster"), "build", "-ldflags=-w", "-o", executable,
 		"./internal/networktest/testdata/release")
@@ -39,17 +45,16 @@ func TestAPeerOfTheLastReleaseComesAndGoes(t *testing.T) {
 	for _, program := range programs {
 		t.Run(string(program), func(t *testing.T) {
 			t.Parallel()
-			f := newFleet(t, program, hostCount, 30*time.Millisecond)
-			f.useTLS()
-			f.executables[0] = old
-			f.startAll()
+			s := newSite(t, program, hostCount, 30*time.Millisecond)
+			s.executables[0] = old
+			s.startAll()
 			for _, k := range []int{0, client} {
-				f.executables[k] = old
-				f.restart(k, time.Second)
-				f.kill(k, 3*time.Second)
-				f.replace(k, 3*time.Second)
-				delete(f.executables, k)
-				f.restart(k, time.Second)
+				s.executables[k] = old
+				s.restart(k, time.Second)
+				s.kill(k, 3*time.Second)
+				s.replace(k, 3*time.Second)
+				delete(s.executables, k)
+				s.restart(k, time.Second)
 			}
 		})
 	}

@@ -9,17 +9,17 @@ import (
 
 // expectNoLoss checks that the pings of a process to a host have all got their echo, since the
 // counts before.
-func (f *fleet) expectNoLoss(p *process, host int, before service.Peer) {
-	f.t.Helper()
-	sent := f.peer(p, host).Pings
+func (s *site) expectNoLoss(p *process, host int, before service.Peer) {
+	s.t.Helper()
+	sent := s.peer(p, host).Pings
 	now := time.Now()
-	f.await("a later echo", func() bool { return f.peer(p, host).LastEchoed.After(now) })
-	got := f.peer(p, host)
+	s.await("a later echo", func() bool { return s.peer(p, host).LastEchoed.After(now) })
+	got := s.peer(p, host)
 	if echoes, pings := got.Echoes-before.Echoes, sent-before.Pings; echoes < pings {
-		f.t.Errorf("host %d got %d echoes for %d pings", p.host+1, echoes, pings)
+		s.t.Errorf("host %d got %d echoes for %d pings", p.host+1, echoes, pings)
 	}
 	if losses := got.Losses - before.Losses; losses > 0 {
-		f.t.Errorf("host %d has lost %d connections", p.host+1, losses)
+		s.t.Errorf("host %d has lost %d connections", p.host+1, losses)
 	}
 }
 
@@ -30,14 +30,13 @@ func TestAFirstContactToAPausedProcessLosesNothing(t *testing.T) {
 	if *every {
 		pause = time.Minute
 	}
-	f := newFleet(t, service.Pings, 2, 30*time.Millisecond)
-	f.useTLS()
-	f.start(1)
-	paused := f.current[1]
-	f.await("the first pings", func() bool { return f.peer(paused, 0).Pings > 0 })
+	s := newSite(t, service.Pings, 2, 30*time.Millisecond)
+	s.start(1)
+	paused := s.current[1]
+	s.await("the first pings", func() bool { return s.peer(paused, 0).Pings > 0 })
 	paused.Pause()
-	f.start(0)
+	s.start(0)
 	time.Sleep(pause)
 	paused.Resume()
-	f.expectNoLoss(f.current[0], 1, service.Peer{})
+	s.expectNoLoss(s.current[0], 1, service.Peer{})
 }

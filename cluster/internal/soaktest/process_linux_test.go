@@ -11,10 +11,13 @@ import (
 	"time"
 
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // patience limits each wait. It allows for a busy machine.
 const patience = 2 * time.Minute
+
+var poller = waittest.Poller{Timeout: patience, Pause: 100 * time.Millisecond}
 
 // A process is one run of the service. Any goroutine may call fetch.
 type process struct {
@@ -55,7 +58,10 @@ func call[T any](t *testing.T, p *process, method, path string) (result T) {
 
 func (p *process) awaitReady(t *testing.T) {
 	t.Helper()
-	await(t, func() error {
+	poller.Retry(t, func() error {
+		if p.HasEnded() {
+			t.Fatalf("%s has ended during its start", p.name)
+		}
 		_, err := p.fetch("GET", "/raft/readyz")
 		return err
 	})
@@ -79,31 +85,11 @@ const (
 	killed   ending = "SIGKILL"
 )
 
-func (p *process) end(t *testing.T, how ending) {
-	t.Helper()
+func (p *process) end(how ending) {
 	if how == killed {
 		p.Kill()
-		return
-	}
-	p.Terminate()
-	select {
-	case <-p.Ended():
-	case <-time.After(patience):
-		t.Fatalf("%s still runs %v after SIGTERM", p.name, patience)
-	}
-}
-
-// await repeats an attempt until it succeeds.
-func await(t *testing.T, attempt func() error) {
-	t.Helper()
-	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
-		err := attempt()
-		if err == nil {
-			return
-		}
-		if time.Since(began) > patience {
-			t.Fatalf("timed out: %v", err)
-		}
+	} else {
+		p.Shutdown(patience)
 	}
 }
 

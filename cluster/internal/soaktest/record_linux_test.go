@@ -47,12 +47,12 @@ func (r *record) add(owner string, what *resource, sample int64) {
 func (r *record) measure(s *soak) {
 	r.measureProcess(s, s.members[0], memberHeap)
 	r.measureProcess(s, s.client, clientHeap)
-	for k, dir := range s.fleet.dirs {
-		usage, err := measureDir(dir)
+	for _, h := range s.site.Members() {
+		usage, err := measureDir(h.Dir)
 		check(s.t, err)
-		r.add(memberName(k), files, usage.files)
-		r.add(memberName(k), fileBytes, usage.fileBytes)
-		r.add(memberName(k), logBytes, usage.logBytes)
+		r.add(h.Name, files, usage.files)
+		r.add(h.Name, fileBytes, usage.fileBytes)
+		r.add(h.Name, logBytes, usage.logBytes)
 	}
 }
 

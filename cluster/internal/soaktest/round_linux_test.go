@@ -5,34 +5,37 @@ import (
 	"testing"
 
 	"example.com/raftactor/cluster/internal/soaktest/service"
+	"example.com/raftactor/internal/harness/proctest"
 )
 
-// A soak has a fleet under load. The first member and the client run from its start to its end,
+// A soak has a site under load. The first member and the client run from its start to its end,
 // because a restart would hide their leaks.
 type soak struct {
 	t       *testing.T
-	fleet   *fleet
+	site    *site
 	witness witness
 	members [memberCount]*process
 	client  *process
-	// stopLoad has a function for the name of each process above.
+	// jobs has a client's host for each ending.
+	jobs map[ending]*proctest.Host
+	// stopLoad has a function for the name of each member and of the client.
 	stopLoad map[string]func()
 	rounds   int
 }
 
 func startSoak(t *testing.T, settings service.Settings) *soak {
 	s := &soak{
-		t: t, fleet: newFleet(t, settings), stopLoad: map[string]func(){},
+		t: t, site: newSite(t, settings), stopLoad: map[string]func(){},
 		witness: witness{tallies: map[string]tally{}},
 	}
-	var started [memberCount]func() *process
-	for k := range started {
-		started[k] = s.fleet.startMember(k)
+	for k, h := range s.site.Members() {
+		s.members[k] = s.site.start(h)
 	}
-	for k := range started {
-		s.members[k] = s.serve(started[k]())
+	for _, p := range s.members {
+		s.serve(p)
 	}
-	s.client = s.serve(s.fleet.startClient("client"))
+	s.client = s.serve(s.site.start(s.site.AddClient()))
+	s.jobs = map[ending]*proctest.Host{graceful: s.site.AddClient(), killed: s.site.AddClient()}
 	return s
 }
 
@@ -53,13 +56,15 @@ func (s *soak) runRound() {
 		call[struct{}](s.t, p, "PUT", tenant)
 	}
 	s.useTenant(tenant, 0)
-	s.runJob("job", graceful)
-	s.runJob("killed-job", killed)
+	s.runJob(graceful)
+	s.runJob(killed)
 	s.restart(1+n/2%2, [...]ending{graceful, killed}[n%2])
 	s.useTenant(tenant, memberCount)
 	call[struct{}](s.t, s.members[n%memberCount], "DELETE", tenant)
 
-	s.fleet.issueCertificates()
+	for _, h := range s.site.Hosts {
+		h.Certify()
+	}
 	call[struct{}](s.t, s.members[0], "POST", "/backup")
 	_, err := s.members[0].fetch("GET", "/raft/groups") // as an operator's status page does
 	check(s.t, err)
@@ -76,13 +81,13 @@ func (s *soak) useTenant(tenant string, count int64) {
 }
 
 // runJob runs a client process that uses each path once.
-func (s *soak) runJob(name string, how ending) {
-	p := s.fleet.startClient(name)
+func (s *soak) runJob(how ending) {
+	p := s.site.start(s.jobs[how])
 	p.awaitReady(s.t)
 	for _, path := range service.Paths {
 		s.witness.increment(p, path)
 	}
-	p.end(s.t, how)
+	p.end(how)
 }
 
 func (s *soak) restart(k int, how ending) {
@@ -90,10 +95,10 @@ func (s *soak) restart(k int, how ending) {
 	if how == graceful {
 		s.stopLoad[old.name]() // as a load balancer does
 	}
-	old.end(s.t, how)
+	old.end(how)
 	s.stopLoad[old.name]()
-	s.fleet.hosts[k].Down()
-	s.members[k] = s.serve(s.fleet.startMember(k)())
+	s.site.network.Hosts[k].Down()
+	s.members[k] = s.serve(s.site.start(s.site.Hosts[k]))
 }
 
 // finish stops the load, and checks that each acknowledged command was applied once.

@@ -70,7 +70,7 @@ func (w *witness) checkCounters(t *testing.T, p *process) {
 	for _, counter := range slices.Sorted(maps.Keys(w.tallies)) {
 		sum := w.tallies[counter]
 		var got int64
-		await(t, func() error { // the message of a durable grain arrives after the reply
+		poller.Retry(t, func() error { // the message of a durable grain arrives after the reply
 			if got = call[int64](t, p, "GET", counter); got < sum.acknowledged {
 				return fmt.Errorf("%s is %d, want at least %d", counter, got, sum.acknowledged)
 			}

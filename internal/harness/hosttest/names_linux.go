@@ -44,7 +44,7 @@ func startNameServer(h *Host) *nameServer {
 	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	h.network.check(err)
 	s := &nameServer{host: h, conn: conn}
-	h.network.running.Go(s.serve)
+	h.network.nameServers.Go(s.serve)
 	return s
 }
 

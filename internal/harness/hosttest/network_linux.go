@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/proxytest"
 )
 
@@ -17,12 +17,10 @@ import (
 type Network struct {
 	Hosts []*Host
 
-	t         testing.TB
-	roundTrip time.Duration
-	running   sync.WaitGroup
-
-	mu     sync.Mutex
-	relays map[*relay]struct{} // guarded by mu; nil after the test
+	t           testing.TB
+	proxies     *proxytest.Network
+	nameServers sync.WaitGroup
+	mu          sync.Mutex // guards the generations of the hosts
 }
 
 // A Host has a name, and the ports of one process.
@@ -42,11 +40,14 @@ type Port struct{ Listen, Advertised string }
 
 // NewNetwork returns hosts that are down.
 func NewNetwork(t testing.TB, hosts int, roundTrip time.Duration) *Network {
-	n := &Network{t: t, roundTrip: roundTrip, relays: map[*relay]struct{}{}}
+	n := &Network{t: t, proxies: proxytest.NewNetwork()}
+	var names []string
 	for k := range hosts {
 		name := fmt.Sprintf("host%d.test", k+1)
 		n.Hosts = append(n.Hosts, &Host{Name: name, network: n, index: k})
+		names = append(names, name)
 	}
+	n.proxies.Set(names, names, proxytest.Condition{Delay: roundTrip / 2})
 	for _, h := range n.Hosts {
 		h.nameServer = startNameServer(h)
 	}
@@ -54,19 +55,22 @@ func NewNetwork(t testing.TB, hosts int, roundTrip time.Duration) *Network {
 	return n
 }
 
+// Attach puts a host of a fleet on the host of the network that has the same index. It suits
+// [proctest.NewFleet].
+func (n *Network) Attach(h *proctest.Host) {
+	host := n.Hosts[h.Index]
+	link, remoting := host.NewPort(), host.NewPort()
+	h.Address, h.Listen = link.Advertised, link.Listen
+	h.Remoting, h.RemotingListen = remoting.Advertised, remoting.Listen
+	h.NameServer = host.NameServer()
+}
+
 func (n *Network) close() {
+	n.proxies.Close()
 	for _, h := range n.Hosts {
-		h.Down()
 		h.nameServer.conn.Close()
 	}
-	n.mu.Lock()
-	for r := range n.relays {
-		r.reset()
-		r.release()
-	}
-	n.relays = nil
-	n.mu.Unlock()
-	n.running.Wait()
+	n.nameServers.Wait()
 }
 
 // route returns the IP address at which one host reaches another.
@@ -91,25 +95,23 @@ func (h *Host) NewPort() Port {
 	return Port{Listen: at.String(), Advertised: fmt.Sprintf("%s:%d", h.Name, at.Port())}
 }
 
-// AddressFrom returns the address to which a different host resolves the name of a port. A test's
-// own proxy can listen there while the host is down.
-func (h *Host) AddressFrom(from *Host, port Port) string {
-	number := netip.MustParseAddrPort(port.Listen).Port()
+// AddressFrom returns the address to which a different host resolves the port with the address
+// listen. A test's own proxy can listen there while the host is down.
+func (h *Host) AddressFrom(from *Host, listen string) string {
+	number := netip.MustParseAddrPort(listen).Port()
 	return netip.AddrPortFrom(h.network.route(from, h), number).String()
 }
 
 // Up lets the host accept connections.
 func (h *Host) Up() {
-	n, config := h.network, new(net.ListenConfig)
-	config.SetMultipathTCP(false) // its sockets take no filter
+	n := h.network
 	for _, from := range n.Hosts {
+		dialer := proxytest.From(from.Name)
 		for _, server := range h.ports {
 			at := netip.AddrPortFrom(n.route(from, h), server.Port())
-			listener, err := config.Listen(n.t.Context(), "tcp", at.String())
+			l, err := n.proxies.Listen(at.String(), h.Name, server.String(), dialer)
 			n.check(err)
-			l := listener.(*net.TCPListener)
 			h.listeners = append(h.listeners, l)
-			n.running.Go(func() { n.accept(l, from, h, server) })
 		}
 	}
 }
@@ -125,9 +127,7 @@ func (h *Host) Down() {
 // Cut drops the packets of the host's connections, and of attempts to connect to it, until Rejoin.
 // The other hosts do not notice if its process ends meanwhile, so the host seems to have vanished.
 func (h *Host) Cut() {
-	for _, r := range h.relays() {
-		r.hold()
-	}
+	h.hold(true)
 	// The proxy would repeat its unacknowledged bytes, which the peer would take for signs of life.
 	time.Sleep(250 * time.Millisecond)
 	h.filter(dropPackets)
@@ -136,42 +136,28 @@ func (h *Host) Cut() {
 // Rejoin ends a cut.
 func (h *Host) Rejoin() {
 	h.filter(passPackets)
-	for _, r := range h.relays() {
-		r.release()
-	}
+	h.hold(false)
 }
 
 // Replace moves the name of a host that is cut off to a new IP address, at which the host is down.
 func (h *Host) Replace() {
-	n, silent := h.network, h.listeners
-	n.mu.Lock()
+	h.network.mu.Lock()
+	defer h.network.mu.Unlock()
 	h.generation++
-	n.mu.Unlock()
-	h.listeners = nil
-	n.t.Cleanup(func() {
-		for _, l := range silent {
-			l.Close()
-		}
-	})
+	h.listeners = nil // they stay silent until the end of the test
+}
+
+func (h *Host) hold(isHeld bool) {
+	for _, c := range h.network.proxies.Connections(h.Name) {
+		c.Hold(isHeld)
+	}
 }
 
 func (h *Host) filter(set func(socket) error) {
 	for _, l := range h.listeners {
 		h.network.check(set(l))
 	}
-	for _, r := range h.relays() {
-		_, _ = set(r.client), set(r.server) // a connection may have just ended
+	for _, c := range h.network.proxies.Connections(h.Name) {
+		_, _ = set(c.Client), set(c.Server) // a connection may have just ended
 	}
-}
-
-// relays returns the connections from and to the host.
-func (h *Host) relays() (found []*relay) {
-	h.network.mu.Lock()
-	defer h.network.mu.Unlock()
-	for r := range h.network.relays {
-		if slices.Contains(r.ends[:], h) {
-			found = append(found, r)
-		}
-	}
-	return found
 }

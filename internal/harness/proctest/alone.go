@@ -37,12 +37,10 @@ func IsAlone(t *testing.T, variables ...string) bool {
 }
 
 // testBinary returns a command for the running program. A data race ends it at once.
-func testBinary(t testing.TB, args ...string) *exec.Cmd {
+func testBinary(t T, args ...string) *exec.Cmd {
 	t.Helper()
 	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	check(t, err)
 	cmd := exec.Command(program, args...)
 	cmd.Env = append(os.Environ(), "GORACE=halt_on_error=1 atexit_sleep_ms=0")
 	return cmd

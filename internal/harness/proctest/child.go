@@ -3,26 +3,27 @@
 package proctest
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"syscall"
-	"testing"
 )
 
 const settingsVariable = "PROCTEST_SETTINGS"
 
-// Child returns a command that runs the test binary again, where [Settings] returns settings. The
-// child must end when its standard input does, so that it never outlives a test that is killed.
-func Child[S any](t testing.TB, settings S) *exec.Cmd {
+// Child returns a command that runs the test binary again, with further variables such as "TZ=UTC".
+// There, [Settings] returns settings. The child must end when its standard input does, so that it
+// never outlives a test that is killed: see [Running] and [Serve].
+func Child[S any](t T, settings S, variables ...string) *exec.Cmd {
 	t.Helper()
 	encoded, err := json.Marshal(settings)
-	if err != nil {
-		t.Fatal(err)
-	}
+	check(t, err)
 	cmd := testBinary(t)
-	cmd.Env = append(cmd.Env, settingsVariable+"="+string(encoded))
+	cmd.Env = append(append(cmd.Env, variables...), settingsVariable+"="+string(encoded))
 	// If the test is killed, the system ends a paused process only in a group of its own.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return cmd
@@ -39,4 +40,15 @@ func Settings[S any]() (settings S, isChild bool) {
 		panic(fmt.Errorf("proctest: decoding the settings %s: %w", encoded, err))
 	}
 	return settings, true
+}
+
+// Running returns the context of a child that needs no input. It ends with the standard input, or
+// at SIGTERM.
+func Running() context.Context {
+	running, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	go func() {
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		stop()
+	}()
+	return running
 }

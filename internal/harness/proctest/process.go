@@ -4,10 +4,12 @@ package proctest
 
 import (
 	"io"
+	"net/rpc"
 	"os"
 	"os/exec"
+	"sync"
 	"syscall"
-	"testing"
+	"time"
 )
 
 // shownBytes limits the log of each process that a failed test shows.
@@ -23,6 +25,9 @@ type Process struct {
 	// Log is the standard error, unless the command has set Stderr.
 	Log Log
 
+	t       T
+	name    string
+	client  func() *rpc.Client
 	process *os.Process
 	ended   chan struct{}
 }
@@ -30,7 +35,7 @@ type Process struct {
 // Start starts a command, and kills it at the end of the test. The test fails if the process ends
 // with a code above 1, as a Go program does after a panic or a data race. A test that has failed
 // shows the end of the log.
-func Start(t testing.TB, name string, cmd *exec.Cmd) *Process {
+func Start(t T, name string, cmd *exec.Cmd) *Process {
 	t.Helper()
 	must := func(err error) {
 		if err != nil {
@@ -39,7 +44,8 @@ func Start(t testing.TB, name string, cmd *exec.Cmd) *Process {
 	}
 	input, err := cmd.StdinPipe()
 	must(err)
-	p := &Process{Input: input, ended: make(chan struct{})}
+	p := &Process{Input: input, t: t, name: name, ended: make(chan struct{})}
+	p.client = sync.OnceValue(func() *rpc.Client { return rpc.NewClient(pipes{p.Output, input}) })
 	if cmd.Stdout == nil {
 		output, childsEnd, err := os.Pipe() // StdoutPipe would lose unread output at the exit
 		must(err)
@@ -75,6 +81,17 @@ func (p *Process) Resume() { _ = p.process.Signal(syscall.SIGCONT) }
 
 // Terminate asks the process to end, as a service manager does. It does not wait.
 func (p *Process) Terminate() { _ = p.process.Signal(syscall.SIGTERM) }
+
+// Shutdown is Terminate, and waits for the end. The test fails if that takes longer than timeout.
+func (p *Process) Shutdown(timeout time.Duration) {
+	p.t.Helper()
+	p.Terminate()
+	select {
+	case <-p.ended:
+	case <-time.After(timeout):
+		p.t.Fatalf("%s still runs %v after SIGTERM", p.name, timeout)
+	}
+}
 
 // Kill ends the process as kill -9 does, and waits for that.
 func (p *Process) Kill() {

@@ -3,23 +3,29 @@
 package proctest
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 type settings struct {
 	Greeting string
 	Code     int
+	Serves   bool
 }
 
-// A child logs its greeting, and repeats its input.
+// A child logs its greeting, and serves calls or repeats its input.
 func TestMain(m *testing.M) {
 	if s, isChild := Settings[settings](); isChild {
 		fmt.Fprint(os.Stderr, s.Greeting)
+		if s.Serves {
+			_ = Serve(sleeper{}) // the calls would fail
+		}
 		_, _ = io.Copy(os.Stdout, os.Stdin)
 		os.Exit(s.Code)
 	}
@@ -63,6 +69,30 @@ func TestOnlyACrashFailsTheTest(t *testing.T) {
 		if got := r.errors.String(); got != want {
 			t.Errorf("code %d: got %q, want %q", code, got, want)
 		}
+	}
+}
+
+type sleeper struct{}
+
+func (sleeper) Sleep(d time.Duration, slept *time.Duration) error {
+	time.Sleep(d)
+	*slept = d
+	return nil
+}
+
+func TestACallEndsWithItsReplyItsTimeoutOrItsProcess(t *testing.T) {
+	p := Start(t, "child", Child(t, settings{Serves: true}))
+	if _, err := p.Call[time.Duration]("Sleep", time.Hour, 0); !errors.Is(err, ErrNoReply) {
+		t.Errorf("got %v, want %v", err, ErrNoReply)
+	}
+	got, err := p.Call[time.Duration]("Sleep", time.Millisecond, time.Minute)
+	if got != time.Millisecond || err != nil {
+		t.Errorf("got %v, %v, want 1ms", got, err)
+	}
+	p.Kill()
+	if _, err := p.Call[time.Duration]("Sleep", 0, time.Minute); err == nil ||
+		errors.Is(err, ErrNoReply) {
+		t.Errorf("got %v, want the error of a closed pipe", err)
 	}
 }
 

@@ -5,9 +5,7 @@ package faulttest
 import (
 	"context"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"net/rpc"
 	"os"
 	"os/signal"
 	"sync/atomic"
@@ -17,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/platform/parallel"
 	"example.com/raftactor/internal/platform/persystem"
 )
@@ -50,12 +49,6 @@ func newChild(groupCount int) *child {
 	}
 }
 
-// pipes are both directions between the test and a child.
-type pipes struct {
-	io.Reader
-	io.WriteCloser
-}
-
 // runChild runs until the test closes the standard input.
 func runChild(cfg childConfig) error {
 	if cfg.IsNumbers {
@@ -68,11 +61,7 @@ func runChild(cfg childConfig) error {
 	}
 	c := newChild(len(cfg.Groups))
 	c.openAll(cfg)
-	if err := rpc.RegisterName("child", c); err != nil {
-		return err
-	}
-	rpc.ServeConn(pipes{os.Stdin, os.Stdout})
-	return nil
+	return proctest.Serve(c)
 }
 
 // openAll opens several groups at a time, because a member that joins waits for its group. The

@@ -3,89 +3,71 @@
 package faulttest
 
 import (
-	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strings"
 	"testing"
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/historytest"
-	"example.com/raftactor/remote/certs"
+	"example.com/raftactor/internal/harness/proctest"
 )
 
 // A cluster is the machines of one round. Only the goroutine of the test uses it, except that the
 // calls of forGroups read it, and write the elements of their group.
 type cluster struct {
-	t         *testing.T
-	random    *rand.Rand
-	journal   *journal
-	network   *network
-	workload  *workload
-	authority *certs.Authority
+	t        *testing.T
+	random   *rand.Rand
+	journal  *journal
+	network  *network
+	workload *workload
+	fleet    *proctest.Fleet
 
 	// machines are all that the round has had: members, former members and the client.
 	machines, members []*machine
 	client            *machine
-	founders          []string
 	// leaders and committed are the latest ones that a probe has reported, by group.
 	leaders   []*machine
 	committed []uint64
 }
 
-func newCluster(t *testing.T, seed uint64) *cluster {
-	authority, err := certs.NewAuthority()
-	must(t, err)
+// foundCluster starts the founders and the client.
+func foundCluster(t *testing.T, seed uint64) *cluster {
 	c := &cluster{
 		t: t, random: rand.New(rand.NewPCG(seed, 0)), journal: newJournal(t),
-		network: newNetwork(), workload: newWorkload(), authority: authority,
-		client:  newMachine(t, authority, "client", "raft://faults"),
+		network: newNetwork(), workload: newWorkload(),
+		fleet:   proctest.NewFleet(t, clusterSize(seed), proctest.WithTLS),
 		leaders: make([]*machine, len(groups)), committed: make([]uint64, len(groups)),
 	}
+	t.Cleanup(c.workload.stop)
+	t.Cleanup(c.network.Close)
+	c.client = newMachine(t, c.fleet.AddClient())
 	c.machines = []*machine{c.client}
-	t.Cleanup(func() {
-		for _, m := range c.machines {
-			m.powerOff()
-		}
-		c.workload.stop()
-		c.network.heal()
-		c.network.proxies.Wait()
-	})
-	return c
-}
-
-func (c *cluster) found(size int) {
-	for k := range size {
-		c.founders = append(c.founders, fmt.Sprintf("%d=%s", k+1, c.addMachine().address))
+	for _, h := range c.fleet.Members() {
+		c.addMember(h)
 	}
 	c.start(c.members...)
 	c.start(c.client)
+	return c
 }
 
-func (c *cluster) addMachine() *machine {
-	name := fmt.Sprint("m", len(c.machines))
-	m := newMachine(c.t, c.authority, name, "raft://faults/"+name)
+func (c *cluster) addMember(h *proctest.Host) *machine {
+	m := newMachine(c.t, h)
 	c.machines, c.members = append(c.machines, m), append(c.members, m)
 	return m
 }
 
 // config is the one template for all members. Join is like a service name: it leads to all of them.
 func (c *cluster) config(m *machine) childConfig {
-	var addresses []string
-	for _, member := range c.members {
-		addresses = append(addresses, member.address)
-	}
-	all := strings.Join(addresses, ",")
+	all := proctest.Addresses(c.fleet.Members())
 	if m == c.client {
 		return childConfig{
-			Groups: groups, Connect: all, Options: raftactor.Options{TLS: m.certificate},
+			Groups: groups, Connect: all, Options: raftactor.Options{TLS: m.TLS},
 		}
 	}
 	return childConfig{Groups: groups, Options: raftactor.Options{
-		Dir: m.dir, Founders: strings.Join(c.founders, ","), Join: all,
-		Address: m.address, Listen: m.listen, TLS: m.certificate,
+		Dir: m.Dir, Founders: c.fleet.Founders, Join: all,
+		Address: m.Address, Listen: m.Listen, TLS: m.TLS,
 		// After a fault, some members catch up from the log, and others from a snapshot.
 		Limits: raft.Limits{SnapshotEntries: 64, RetainEntries: 16},
 	}}
@@ -101,7 +83,7 @@ func (c *cluster) start(machines ...*machine) {
 		proxy, err := c.network.listen(m)
 		must(c.t, err)
 		m.proxy, m.committedAtStart = proxy, slices.Clone(c.committed)
-		m.process = startProcess(c.t, m.name, c.config(m), c.journal)
+		m.process = startProcess(c.t, m.Host, c.config(m), c.journal)
 		c.workload.start(m.process)
 	}
 }
@@ -136,13 +118,13 @@ func (c *cluster) require(m *machine, v verb) {
 // erase deletes the directory of a machine.
 func (c *cluster) erase(m *machine) {
 	c.journal.record("erase %v", m)
-	must(c.t, os.RemoveAll(m.dir))
+	m.Erase()
 }
 
 // endFaults repairs the network, and lets all members run.
 func (c *cluster) endFaults() {
 	c.journal.record("end all faults")
-	c.network.heal()
+	c.network.Heal()
 	signalAll((*process).Resume, c.members)
 	c.start(c.members...)
 }

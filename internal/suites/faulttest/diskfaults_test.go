@@ -26,7 +26,7 @@ func (c *cluster) wipe() {
 func (c *cluster) restoreOldCopy() {
 	m := c.victim()
 	c.kill(m)
-	must(c.t, os.CopyFS(m.dir+".copy", os.DirFS(m.dir)))
+	must(c.t, os.CopyFS(m.Dir+".copy", os.DirFS(m.Dir)))
 	c.heal()
 	if c.coin() {
 		c.kill(m)
@@ -35,7 +35,7 @@ func (c *cluster) restoreOldCopy() {
 	}
 	c.erase(m)
 	c.journal.record("restore the copy of %v", m)
-	must(c.t, os.Rename(m.dir+".copy", m.dir))
+	must(c.t, os.Rename(m.Dir+".copy", m.Dir))
 }
 
 // fillDisk makes the writes of a member fail. It must end with the reason, also at its next start.
@@ -47,23 +47,25 @@ func (c *cluster) fillDisk() {
 	m.powerOff()
 	cfg := c.config(m)
 	cfg.IsDiskFull = true
-	startProcess(c.t, m.name, cfg, c.journal).awaitFailure(syscall.EFBIG.Error())
+	startProcess(c.t, m.Host, cfg, c.journal).awaitFailure(syscall.EFBIG.Error())
 }
 
 // deleteDirectory takes the directory of a running member, which must end.
 func (c *cluster) deleteDirectory() {
 	m := c.victim()
 	c.journal.record("delete the directory of %v", m)
-	must(c.t, os.Rename(m.dir, m.dir+".deleted")) // RemoveAll would race with new files
-	m.process.awaitFailure(m.dir)
+	must(c.t, os.Rename(m.Dir, m.Dir+".deleted")) // RemoveAll would race with new files
+	m.process.awaitFailure(m.Dir)
 	m.powerOff()
-	must(c.t, os.RemoveAll(m.dir+".deleted"))
+	must(c.t, os.RemoveAll(m.Dir+".deleted"))
 }
 
 // startTwins starts further processes with the port or the directory of a member. They must fail.
 func (c *cluster) startTwins() {
-	cfg := c.config(c.victim())
-	startProcess(c.t, "twin", cfg, c.journal).awaitFailure(syscall.EADDRINUSE.Error())
+	m := c.victim()
+	twin, cfg := *m.Host, c.config(m)
+	twin.Name = "twin"
+	startProcess(c.t, &twin, cfg, c.journal).awaitFailure(syscall.EADDRINUSE.Error())
 	cfg.Options.Listen = proxytest.FreeAddress(c.t)
-	startProcess(c.t, "twin", cfg, c.journal).awaitFailure(persist.ErrLocked.Error())
+	startProcess(c.t, &twin, cfg, c.journal).awaitFailure(persist.ErrLocked.Error())
 }

@@ -5,6 +5,8 @@ package faulttest
 import (
 	"slices"
 	"time"
+
+	"example.com/raftactor/internal/harness/proxytest"
 )
 
 // Each fault begins with a healthy cluster, which is healed afterwards. None destroys more than one
@@ -78,7 +80,7 @@ func (c *cluster) separate(a, b []*machine) {
 
 func (c *cluster) silence(from, to []*machine) {
 	c.journal.record("silence from %v to %v", from, to)
-	c.network.set(from, to, condition{isSilent: true})
+	c.network.set(from, to, proxytest.Condition{IsSilent: true})
 }
 
 func (c *cluster) cutOneWay() {
@@ -93,7 +95,7 @@ func (c *cluster) cutOneWay() {
 func (c *cluster) slowDown() {
 	delay := time.Duration(1+c.random.IntN(30)) * time.Millisecond
 	c.journal.record("delay by %v", delay)
-	c.network.set(c.machines, c.machines, condition{delay: delay})
+	c.network.set(c.machines, c.machines, proxytest.Condition{Delay: delay})
 }
 
 // resetConnections breaks connections with requests in flight.
@@ -103,7 +105,7 @@ func (c *cluster) resetConnections() {
 		c.sleepUpTo(400 * time.Millisecond)
 		m := c.victim()
 		c.journal.record("reset %v", m)
-		c.network.reset(m)
+		c.network.Reset(m.Name)
 	}
 }
 

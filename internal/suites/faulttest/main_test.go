@@ -72,8 +72,7 @@ func clusterSize(seed uint64) int {
 }
 
 func runRound(t *testing.T, seed uint64, names []string) {
-	c := newCluster(t, seed)
-	c.found(clusterSize(seed))
+	c := foundCluster(t, seed)
 	c.heal()
 	for _, k := range c.random.Perm(len(names)) {
 		c.journal.record("fault %s", names[k])

@@ -3,16 +3,13 @@
 package faulttest
 
 import (
-	"bufio"
 	"context"
 	"fmt"
-	"os"
-	"strconv"
-	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor"
+	"example.com/raftactor/internal/harness/proctest"
 )
 
 // numbers is the state of a group whose commands should be 1, 2, 3 and so on.
@@ -33,31 +30,35 @@ func addNumber(s *numbers, n int) (int, error) {
 	return s.Count, nil
 }
 
-// runNumbersMember runs a member until its standard input ends. It answers each line of the input
-// with a quoted text: "drain" and "transfer ID" with their errors, and "state" with the state.
+// A numbersMember has the calls that a child serves. Each answers with a text.
+type numbersMember struct {
+	system *actor.ActorSystem
+	value  *numbersValue
+}
+
+// runNumbersMember runs a member until its standard input ends.
 func runNumbersMember(o raftactor.Options) error {
-	ctx, system := context.Background(), actor.NewActorSystem()
+	system := actor.NewActorSystem()
 	v, err := raftactor.Open(system, "numbers", o, addNumber)
 	if err != nil {
 		return err
 	}
-	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
-		var answer string
-		switch verb, argument, _ := strings.Cut(input.Text(), " "); verb {
-		case "drain":
-			answer = fmt.Sprint(raftactor.Drain(ctx, system))
-			raftactor.Resume(system)
-		case "transfer":
-			id, _ := strconv.ParseUint(argument, 10, 64)
-			answer = fmt.Sprint(v.TransferLeadership(ctx, id))
-		case "state":
-			if err := v.Read(ctx, func(s *numbers) { answer = fmt.Sprint(*s) }); err != nil {
-				return err
-			}
-		}
-		fmt.Printf("%q\n", answer)
-	}
+	return proctest.Serve(numbersMember{system, v})
+}
+
+func (m numbersMember) Drain(_ struct{}, outcome *string) error {
+	*outcome = fmt.Sprint(raftactor.Drain(context.Background(), m.system))
+	raftactor.Resume(m.system)
 	return nil
+}
+
+func (m numbersMember) Transfer(id uint64, outcome *string) error {
+	*outcome = fmt.Sprint(m.value.TransferLeadership(context.Background(), id))
+	return nil
+}
+
+func (m numbersMember) State(_ struct{}, state *string) error {
+	return m.value.Read(context.Background(), func(s *numbers) { *state = fmt.Sprint(*s) })
 }
 
 // unansweredMax limits the commands of a numberer that have no result yet.

@@ -32,7 +32,7 @@ func (c *cluster) replaceMachine() {
 }
 
 func (c *cluster) join() {
-	m := c.addMachine()
+	m := c.addMember(c.fleet.AddMember())
 	c.slowDown()
 	c.start(m)
 	c.awaitReady(m)
@@ -42,5 +42,6 @@ func (c *cluster) leave(m *machine) {
 	c.require(m, leave)
 	c.kill(m)
 	c.erase(m)
+	c.fleet.Remove(m.Host)
 	c.members = without(c.members, m)
 }

@@ -5,8 +5,6 @@ package faulttest
 import (
 	"context"
 	"fmt"
-	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -16,29 +14,29 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
-	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
-	"example.com/raftactor/remote/certs"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // orderTimeout is the RequestTimeout of the guide's program, and limits each wait of the test.
 const orderTimeout = time.Minute
 
 // A leaderFault begins a fault at a member, and returns the function that ends it.
-type leaderFault func(g *numbersGroup, id uint64) (end func())
+type leaderFault func(g *numbersGroup, h *proctest.Host) (end func())
 
-func killLeader(g *numbersGroup, id uint64) func() {
-	g.processes[id].Kill()
-	return func() { g.start(id) }
+func killLeader(g *numbersGroup, h *proctest.Host) func() {
+	h.Kill()
+	return func() { g.start(h) }
 }
 
-func freezeLeader(g *numbersGroup, id uint64) func() {
-	g.processes[id].Pause()
-	return g.processes[id].Resume
+func freezeLeader(g *numbersGroup, h *proctest.Host) func() {
+	h.Pause()
+	return h.Resume
 }
 
-func drainLeader(g *numbersGroup, id uint64) func() {
-	g.t.Log("the error of the drain:", g.ask(id, "drain")) // a busy machine may leave no fit member
+func drainLeader(g *numbersGroup, h *proctest.Host) func() {
+	// A busy machine may leave no fit member.
+	g.t.Log("the error of the drain:", g.ask(h, "Drain", struct{}{}))
 	return func() {}
 }
 
@@ -80,12 +78,12 @@ func TestAnActorsCommandsKeepTheirOrderAcrossProcesses(t *testing.T) {
 		end()
 		await(n.marks)
 		await(n.complete)
-		t.Logf("fault %d at member %d: %d commands in %v", k+1, leader, perFault, time.Since(start))
+		t.Logf("fault %d at %v: %d commands in %v", k+1, leader, perFault, time.Since(start))
 	}
 	want := fmt.Sprint(numbers{Count: len(faults) * perFault})
-	for id := range g.processes {
-		if got := g.ask(id, "state"); got != want {
-			t.Errorf("member %d has the state %s, want %s", id, got, want)
+	for _, h := range g.members {
+		if got := g.ask(h, "State", struct{}{}); got != want {
+			t.Errorf("%v has the state %s, want %s", h, got, want)
 		}
 	}
 	if len(n.failure) > 0 {
@@ -95,35 +93,22 @@ func TestAnActorsCommandsKeepTheirOrderAcrossProcesses(t *testing.T) {
 
 // A numbersGroup is three members with TLS in processes of their own, and a client in this one.
 type numbersGroup struct {
-	t             *testing.T
-	dir, founders string
-	processes     map[uint64]*proctest.Process
-	system        *actor.ActorSystem
-	value         *numbersValue
+	t       *testing.T
+	members []*proctest.Host
+	system  *actor.ActorSystem
+	value   *numbersValue
 }
 
 func newNumbersGroup(t *testing.T) *numbersGroup {
-	g := &numbersGroup{
-		t: t, dir: t.TempDir(), processes: map[uint64]*proctest.Process{},
-		system: actor.NewActorSystem(),
+	fleet := proctest.NewFleet(t, 3, proctest.WithTLS)
+	g := &numbersGroup{t: t, members: fleet.Members(), system: actor.NewActorSystem()}
+	for _, h := range g.members {
+		g.start(h)
 	}
-	authority, err := certs.OpenAuthority(g.dir)
-	must(t, err)
-	must(t, authority.WriteFiles(g.dir, "client", "raft://test"))
-	var addresses, founders []string
-	for k := range 3 {
-		name, address := fmt.Sprint("db", k+1), proxytest.FreeAddress(t)
-		must(t, authority.WriteFiles(g.dir, name, "raft://test/"+name, "127.0.0.1"))
-		addresses = append(addresses, address)
-		founders = append(founders, fmt.Sprint(k+1, "=", address))
-	}
-	g.founders = strings.Join(founders, ",")
-	for k := range uint64(3) {
-		g.start(k + 1)
-	}
-	g.value, err = raftactor.Connect(g.system, "numbers", strings.Join(addresses, ","),
+	var err error
+	g.value, err = raftactor.Connect(g.system, "numbers", proctest.Addresses(g.members),
 		raftactor.Options{
-			TLS:    filepath.Join(g.dir, "client"),
+			TLS:    fleet.AddClient().TLS,
 			Limits: raft.Limits{RequestTimeout: orderTimeout}, Logger: hclog.NewNullLogger(),
 		}, addNumber)
 	must(t, err)
@@ -131,46 +116,42 @@ func newNumbersGroup(t *testing.T) *numbersGroup {
 	return g
 }
 
-func (g *numbersGroup) start(id uint64) {
-	name := fmt.Sprint("db", id)
-	cfg := childConfig{IsNumbers: true, Options: raftactor.Options{
-		ID: id, Founders: g.founders, Limits: raft.Limits{RetainEntries: 50_000}, // as in the guide
-		Dir: filepath.Join(g.dir, name+".data"), TLS: filepath.Join(g.dir, name),
-	}}
-	g.processes[id] = proctest.Start(g.t, name, proctest.Child(g.t, cfg))
+func (g *numbersGroup) start(h *proctest.Host) {
+	h.Start(proctest.Child(g.t, childConfig{IsNumbers: true, Options: raftactor.Options{
+		ID: h.ID, Founders: h.Founders, Dir: h.Dir, TLS: h.TLS,
+		Limits: raft.Limits{RetainEntries: 50_000}, // as in the guide
+	}}))
 }
 
-// ask sends a line to a member's process, and returns its answer.
-func (g *numbersGroup) ask(id uint64, line string) (answer string) {
+// ask calls a method of a host's numbersMember.
+func (g *numbersGroup) ask(h *proctest.Host, method string, argument any) string {
 	g.t.Helper()
-	p := g.processes[id]
-	defer time.AfterFunc(orderTimeout, p.Kill).Stop()
-	fmt.Fprintln(p.Input, line)
-	if _, err := fmt.Fscanf(p.Output, "%q\n", &answer); err != nil {
-		g.t.Fatalf("member %d does not answer %q: %v", id, line, err)
-	}
+	answer, err := h.Call[string](method, argument, orderTimeout)
+	must(g.t, err)
 	return answer
 }
 
 // leadFromSubscription waits until all members have caught up, and asks the leader to hand over to
 // the member that serves the subscription. It returns the leader.
-func (g *numbersGroup) leadFromSubscription() uint64 {
-	for id := range g.processes {
-		g.ask(id, "state")
+func (g *numbersGroup) leadFromSubscription() (leader *proctest.Host) {
+	for _, h := range g.members {
+		g.ask(h, "State", struct{}{})
 	}
 	ctx, cancel := context.WithTimeout(g.t.Context(), orderTimeout)
 	defer cancel()
-	for {
-		leader, err := g.value.LeaderStatus(ctx)
+	waittest.Until(g.t, "the leader serves the subscription", func() bool {
+		status, err := g.value.LeaderStatus(ctx)
 		must(g.t, err)
-		if leader.GetSubscribers() > 0 {
-			return leader.Id
+		leader = g.members[status.Id-1]
+		if status.GetSubscribers() > 0 {
+			return true
 		}
-		for id := range g.processes {
-			if s, err := g.value.MemberStatus(ctx, id); err == nil && s.GetSubscribers() > 0 {
-				g.ask(leader.Id, fmt.Sprint("transfer ", id))
+		for _, h := range g.members {
+			if s, err := g.value.MemberStatus(ctx, h.ID); err == nil && s.GetSubscribers() > 0 {
+				g.ask(leader, "Transfer", h.ID)
 			}
 		}
-		time.Sleep(10 * time.Millisecond)
-	}
+		return false
+	})
+	return leader
 }

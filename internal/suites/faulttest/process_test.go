@@ -3,7 +3,7 @@
 package faulttest
 
 import (
-	"net/rpc"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -15,39 +15,35 @@ import (
 // A process is one run of a child.
 type process struct {
 	*proctest.Process
-	t      *testing.T
-	name   string
-	client *rpc.Client
+	t    *testing.T
+	name string
 	// failure is the reason for which the process has ended by itself. Read it after the end.
 	failure string
 }
 
-func startProcess(t *testing.T, name string, cfg childConfig, j *journal) *process {
-	p, command := &process{t: t, name: name}, proctest.Child(t, cfg)
+func startProcess(t *testing.T, h *proctest.Host, cfg childConfig, j *journal) *process {
+	p, command := &process{t: t, name: h.Name}, proctest.Child(t, cfg)
 	command.Stderr = proctest.Lines(func(line string) {
-		j.write(name, line)
+		j.write(p.name, line)
 		if reason, ok := strings.CutPrefix(line, failurePrefix); ok {
 			p.failure = reason
 		}
 	})
-	p.Process = proctest.Start(t, name, command)
-	p.client = rpc.NewClient(pipes{p.Output, p.Input})
+	h.Start(command)
+	p.Process = h.Process
 	return p
 }
 
 // call is safe for concurrent use. If the process ends, the outcome is unknown.
 func (p *process) call(q Request) Reply {
-	var reply Reply
-	select {
-	case call := <-p.client.Go("child.Serve", q, &reply, nil).Done:
-		if call.Error != nil {
-			return Reply{Outcome: historytest.Unknown, Error: call.Error.Error()}
-		}
-		return reply
-	case <-time.After(q.Timeout + 2*patience):
+	reply, err := p.Call[Reply]("Serve", q, q.Timeout+2*patience)
+	if errors.Is(err, proctest.ErrNoReply) {
 		p.t.Errorf("%s ignores the timeout of %+v", p.name, q)
-		return Reply{Outcome: historytest.Unknown, Error: "no reply"}
 	}
+	if err != nil {
+		return Reply{Outcome: historytest.Unknown, Error: err.Error()}
+	}
+	return reply
 }
 
 // awaitFailure waits until the process ends by itself, with a reason that contains want.

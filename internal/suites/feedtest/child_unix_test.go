@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"testing"
@@ -21,7 +20,7 @@ import (
 
 // A child is a member if it has a directory, and otherwise a client that follows the group.
 type child struct {
-	Dir, Address, Founders        string
+	proctest.Wiring
 	HistoryBytes, SnapshotEntries int
 	// Members and Cursor are for a client.
 	Members, Cursor string
@@ -32,16 +31,11 @@ func TestMain(m *testing.M) {
 	if !isChild {
 		os.Exit(m.Run())
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin)
-		cancel()
-	}()
 	run := c.follow
 	if c.Dir != "" {
 		run = c.serve
 	}
-	if err := run(ctx); err != nil {
+	if err := run(proctest.Running()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(2) // fails the test
 	}

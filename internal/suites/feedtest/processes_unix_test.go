@@ -78,9 +78,9 @@ func TestAClientFollowsThroughARollingRestartAndTheKillOfAllMembers(t *testing.T
 	g.start()
 	g.awaitResult(newest.Load())
 	holes := 0
-	for k, m := range s.members {
+	for _, m := range s.members {
 		m.Kill()
-		for _, h := range must(persist.Inspect(s.children[k].Dir))(t).VerifyHistories() {
+		for _, h := range must(persist.Inspect(m.Dir))(t).VerifyHistories() {
 			holes += h.Holes
 		}
 	}
@@ -112,7 +112,7 @@ func TestAClientCatchesUpWhileTheMembersNeedLittleMemory(t *testing.T) {
 				return
 			}
 			for k, m := range s.members {
-				_, stored := historyIn(s.children[k].Dir)
+				_, stored := historyIn(m.Dir)
 				peak := peakResidentBytes(t, m.PID)
 				t.Logf("member %d: history of %d MB, peak memory %d MiB", k+1, stored/1e6, peak>>20)
 				if peak >= 256<<20 {

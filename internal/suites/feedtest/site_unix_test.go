@@ -5,13 +5,12 @@ package feedtest
 import (
 	"context"
 	"fmt"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"example.com/raftactor/internal/harness/proctest"
-	"example.com/raftactor/internal/harness/proxytest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // patience bounds each wait for a real process, on a busy machine.
@@ -19,25 +18,16 @@ const patience = 2 * time.Minute
 
 // A site is a group of three real processes, with a client in the test's process.
 type site struct {
-	t         *testing.T
-	addresses string
-	children  [3]child
-	members   [3]*proctest.Process
-	client    *counter
+	t        *testing.T
+	settings child
+	members  []*proctest.Host
+	client   *counter
 }
 
 func newSite(t *testing.T, settings child) *site {
-	s := &site{t: t}
-	a, b, c := proxytest.FreeAddress(t), proxytest.FreeAddress(t), proxytest.FreeAddress(t)
-	settings.Founders = fmt.Sprintf("1=%s,2=%s,3=%s", a, b, c)
-	addresses := []string{a, b, c}
-	for k := range s.children {
-		settings.Dir, settings.Address = t.TempDir(), addresses[k]
-		s.children[k] = settings
-	}
-	s.addresses = strings.Join(addresses, ",")
+	s := &site{t: t, settings: settings, members: proctest.NewFleet(t, 3).Hosts}
 	s.start(0, 1, 2)
-	s.client = must(connect(s.addresses))(t)
+	s.client = must(connect(proctest.Addresses(s.members)))(t)
 	t.Cleanup(func() { _ = s.client.Close(context.Background()) })
 	return s
 }
@@ -46,20 +36,24 @@ func newSite(t *testing.T, settings child) *site {
 func (s *site) start(members ...int) {
 	var ready atomic.Int64
 	for _, k := range members {
-		command := proctest.Child(s.t, s.children[k])
+		settings := s.settings
+		settings.Wiring = s.members[k].Wiring
+		command := proctest.Child(s.t, settings)
 		command.Stdout = proctest.Lines(func(string) { ready.Add(1) })
-		s.members[k] = proctest.Start(s.t, fmt.Sprint("member ", k+1), command)
+		s.members[k].Start(command)
 	}
 	await(s.t, "the members are ready", func() bool { return ready.Load() == int64(len(members)) })
 }
 
+// await gives up as soon as another goroutine has failed the test.
 func await(t *testing.T, what string, isTrue func() bool) {
 	t.Helper()
-	for start := time.Now(); !isTrue(); time.Sleep(5 * time.Millisecond) {
-		if t.Failed() || time.Since(start) > patience {
-			t.Fatalf("gave up waiting until %s", what)
+	waittest.Poller{Timeout: patience}.Until(t, what, func() bool {
+		if t.Failed() {
+			t.FailNow()
 		}
-	}
+		return isTrue()
+	})
 }
 
 // A gateway is a subscriber in a real process. The test keeps its cursor while it is down.
@@ -71,8 +65,8 @@ type gateway struct {
 }
 
 func (g *gateway) start() {
-	t := g.site.t
-	command := proctest.Child(t, child{Members: g.site.addresses, Cursor: g.cursor})
+	t, members := g.site.t, proctest.Addresses(g.site.members)
+	command := proctest.Child(t, child{Members: members, Cursor: g.cursor})
 	command.Stdout = proctest.Lines(func(line string) {
 		var result int64
 		_, err := fmt.Sscan(line, &result, &g.cursor)

@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/remote"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/servicetest"
 	"example.com/raftactor/persist"
 	"example.com/raftactor/remote/remoting"
 )
@@ -31,18 +32,18 @@ func startActors(system *actor.ActorSystem, config *remote.Config, s Settings) *
 	a.remote.Start()
 	var members []raft.Member
 	var pids []*actor.PID
-	for k, port := range s.Remoting[:MemberCount] {
-		members = append(members, raft.Member{ID: raft.ID(k + 1), Address: port.Advertised})
-		pids = append(pids, actor.NewPID(port.Advertised, raft.Name(group, raft.ID(k+1))))
+	for k, address := range s.Peers[:MemberCount] {
+		members = append(members, raft.Member{ID: raft.ID(k + 1), Address: address})
+		pids = append(pids, actor.NewPID(address, raft.Name(group, raft.ID(k+1))))
 	}
 	if !s.isMember() {
 		a.client = raft.NewClient(system, pids...)
 		return a
 	}
-	a.transport = must(remoting.New(system, a.remote))
-	a.store = must(persist.Open(s.Dir, persist.Options{}))
-	a.member = must(raft.Spawn(system.Root, raft.Config{
-		Group: group, ID: members[s.Index].ID, Members: members,
+	a.transport = servicetest.Must(remoting.New(system, a.remote))
+	a.store = servicetest.Must(persist.Open(s.Dir, persist.Options{}))
+	a.member = servicetest.Must(raft.Spawn(system.Root, raft.Config{
+		Group: group, ID: raft.ID(s.ID), Members: members,
 		Store: a.store, Transport: a.transport,
 	}, func() raft.Machine { return new(counter) }))
 	a.client = raft.NewClient(system, a.member)

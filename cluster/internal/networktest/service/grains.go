@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/asynkron/protoactor-go/cluster"
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	raftcluster "example.com/raftactor/cluster"
+	"example.com/raftactor/cluster/internal/servicetest"
 )
 
 const grainCount = 100
@@ -18,50 +18,34 @@ const grainCount = 100
 var kinds = [...]string{"ordinary", "durable"}
 
 // grains follows docs/grains/cluster.md.
-type grains struct {
-	cluster  *cluster.Cluster
-	provider *raftcluster.Provider
-	isMember bool
-}
+type grains struct{ *servicetest.Node }
 
-func startGrains(system *actor.ActorSystem, config *remote.Config, s Settings) *grains {
-	clusterOptions := raftcluster.Options{Raft: s.raftOptions(), Durable: kinds[1:]}
+func startGrains(system *actor.ActorSystem, remoting *remote.Config, s Settings) grains {
+	config := servicetest.Config{
+		Name: "shop", Remoting: remoting,
+		Options: raftcluster.Options{Raft: s.raftOptions(), Durable: kinds[1:]},
+		Kinds: map[string]actor.Producer{
+			kinds[0]: func() actor.Actor { return &grain{} },
+			kinds[1]: func() actor.Actor { return &grain{isDurable: true} },
+		},
+	}
 	if s.IsPatient {
-		clusterOptions.Lease, clusterOptions.Partitions = 8*time.Second, 3
+		config.Options.Lease, config.Options.Partitions = 8*time.Second, 3
+		config.RequestTimeout = 20 * time.Second
 	}
-	durable := func() actor.Actor { return &grain{isDurable: true} }
-	g := &grains{isMember: s.isMember(), provider: must(raftcluster.New(clusterOptions))}
-	clusterConfig := cluster.Configure("shop", nil, nil, config, cluster.WithKinds(
-		cluster.NewKind(kinds[0], actor.PropsFromProducer(func() actor.Actor { return &grain{} })),
-		cluster.NewKind(kinds[1], actor.PropsFromProducer(durable)),
-	), g.provider.Configure)
-	if s.IsPatient {
-		clusterConfig.RequestTimeoutTime = 20 * time.Second
-	}
-	g.cluster = cluster.New(system, clusterConfig)
-	if g.isMember {
-		g.cluster.StartMember()
-	} else {
-		g.cluster.StartClient()
-	}
+	g := grains{servicetest.NewNode(system, config)}
+	g.Start()
 	return g
 }
 
-func (g *grains) awaitReady(ctx context.Context) error { return g.provider.Ready(ctx) }
+func (g grains) awaitReady(ctx context.Context) error { return g.Provider.Ready(ctx) }
 
-func (g *grains) call(_ context.Context, number int) error {
-	_, err := g.cluster.Request(fmt.Sprint(number/2%grainCount), kinds[number%2], &emptypb.Empty{})
+func (g grains) call(_ context.Context, number int) error {
+	_, err := g.Request(fmt.Sprint(number/2%grainCount), kinds[number%2], &emptypb.Empty{})
 	return err
 }
 
-func (g *grains) shutDown() error {
-	if g.isMember {
-		g.cluster.Shutdown(true)
-		return nil
-	}
-	defer g.cluster.Remote.Shutdown(true)
-	return g.provider.Close(context.Background())
-}
+func (g grains) shutDown() error { return g.Stop(context.Background()) }
 
 // A grain counts its calls.
 type grain struct {

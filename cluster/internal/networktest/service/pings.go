@@ -8,6 +8,8 @@ import (
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/cluster/internal/servicetest"
 )
 
 const pingInterval = 25 * time.Millisecond
@@ -17,7 +19,7 @@ const echoName = "echo"
 // spawnEcho spawns the actor that echoes pings and counts echoes. Call it before remoting starts: a
 // message that arrives during a spawn breaks Proto.Actor's default mailbox for good.
 func spawnEcho(system *actor.ActorSystem, r *reporter) {
-	must(system.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
+	servicetest.Must(system.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
 		switch m := ctx.Message().(type) {
 		case *timestamppb.Timestamp:
 			echo := wrapperspb.Int64(m.AsTime().UnixNano())
@@ -35,10 +37,10 @@ func spawnEcho(system *actor.ActorSystem, r *reporter) {
 func ping(running context.Context, system *actor.ActorSystem, s Settings, r *reporter) {
 	sender := system.NewLocalPID(echoName)
 	for ; running.Err() == nil; time.Sleep(pingInterval) {
-		for k, port := range s.Remoting {
-			if k != s.Index {
-				r.update(port.Advertised, func(p *Peer) { p.Pings++ })
-				to := actor.NewPID(port.Advertised, echoName)
+		for _, address := range s.Peers {
+			if address != s.Remoting {
+				r.update(address, func(p *Peer) { p.Pings++ })
+				to := actor.NewPID(address, echoName)
 				system.Root.RequestWithCustomSender(to, timestamppb.Now(), sender)
 			}
 		}

@@ -1,28 +1,21 @@
 // Package service is the program that package networktest runs on each host. It is configured as
-// the guides show, and imports only the public API, so that it also builds with the last
-// release.
+// the guides show, and is also built with the last release, so it may use only that release's
+// public API.
 package service
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"fmt"
-	"io"
 	"log"
 	"log/slog"
-	"net/netip"
 	"os"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
 
 	"example.com/raftactor"
+	"example.com/raftactor/cluster/internal/servicetest"
+	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/remote/remoting"
 )
 
@@ -43,32 +36,29 @@ const (
 	Pings  Program = "pings"  // only the application's messages
 )
 
-// A Port has the address at which a process listens, and the one by which the others reach it.
-type Port struct{ Listen, Advertised string }
-
 // Settings describe one process.
 type Settings struct {
+	proctest.Wiring
 	Program Program
-	// Index is the position of this process in Remoting and Links.
-	Index           int
-	Remoting, Links []Port
-	Dir             string
-	// CertDir has the files ca.crt, host.crt and host.key for remoting. Empty means no TLS.
-	CertDir string
+	// Peers has the address of remoting of each process, the members first.
+	Peers []string
+	// Contacts are the addresses of links, with commas, at which a client of Value finds its group.
+	// A client of Grains uses them if it has no Founders.
+	Contacts string
+	// SecuresLinks gives the certificate to the links. Otherwise, only remoting has TLS.
+	SecuresLinks bool
+	// InsecureRemoting is the option of that name.
+	InsecureRemoting bool
 	// SharesPort gives a cluster no configuration of remoting, which then uses the port of the
 	// link.
 	SharesPort bool
 	// SendsNoPings suits processes whose remoting changes its port.
 	SendsNoPings bool
-	// LinkTLS is the certificate for raftactor.Options. Empty means no TLS.
-	LinkTLS string
-	// Balancer, if it is not empty, is the only address that a client of Value or Grains is given.
-	Balancer string
 	// IsPatient gives the cluster long timeouts and few partitions, for a busy machine.
 	IsPatient bool
 }
 
-func (s Settings) isMember() bool { return s.Index < MemberCount }
+func (s Settings) isMember() bool { return s.Dir != "" }
 
 // An app is a started program.
 type app interface {
@@ -80,15 +70,9 @@ type app interface {
 // Run writes a [Report] to the standard output ten times a second. When the standard input ends,
 // it waits for its calls, shuts down, and writes a last one.
 func Run(s Settings) {
-	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-		return slog.New(slog.NewTextHandler(os.Stderr, nil))
-	}))
+	system := servicetest.NewSystem(slog.NewTextHandler(os.Stderr, nil))
 	r := newReporter(system)
-	running, stop := context.WithCancel(context.Background())
-	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin)
-		stop()
-	}()
+	running := proctest.Running()
 	go r.run()
 	spawnEcho(system, r)
 
@@ -129,23 +113,17 @@ func load(running context.Context, a app, r *reporter) {
 }
 
 func (s Settings) raftOptions() raftactor.Options {
-	var founders []string
-	for k, port := range s.Links[:MemberCount] {
-		founders = append(founders, fmt.Sprint(k+1, "=", port.Advertised))
+	if !s.SecuresLinks {
+		s.TLS = ""
 	}
-	options := must(raftactor.OptionsFromEnv()) // for the options that the last release lacks
-	options.TLS, options.Insecure = s.LinkTLS, s.LinkTLS == ""
-	if port := s.Links[s.Index]; s.SharesPort {
-		options.Address, options.Listen = port.Advertised, port.Listen
+	options := servicetest.RaftOptions(s.Wiring)
+	options.InsecureRemoting = s.InsecureRemoting
+	if s.SharesPort {
+		options.Address, options.Listen = s.Address, s.Listen
 	}
-	switch {
-	case s.isMember():
-		options.ID, options.Dir, options.Listen = uint64(s.Index+1), s.Dir, s.Links[s.Index].Listen
-	case s.Balancer != "":
-		options.Join = s.Balancer
-		return options
+	if s.Founders == "" {
+		options.Join = s.Contacts
 	}
-	options.Founders = strings.Join(founders, ",")
 	return options
 }
 
@@ -153,28 +131,10 @@ func (s Settings) remoteConfig() *remote.Config {
 	if s.SharesPort {
 		return nil
 	}
-	port := s.Remoting[s.Index]
-	at := netip.MustParseAddrPort(port.Listen)
-	config := remote.Configure(at.Addr().String(), int(at.Port()),
-		remote.WithAdvertisedHost(port.Advertised))
-	if s.CertDir != "" {
-		certificate := must(tls.LoadX509KeyPair(s.CertDir+"/host.crt", s.CertDir+"/host.key"))
-		ca := x509.NewCertPool()
-		ca.AppendCertsFromPEM(must(os.ReadFile(s.CertDir + "/ca.crt")))
-		mutual := credentials.NewTLS(&tls.Config{
-			Certificates: []tls.Certificate{certificate},
-			RootCAs:      ca, ClientCAs: ca, ClientAuth: tls.RequireAndVerifyClientCert,
-		})
-		config.ServerOptions = []grpc.ServerOption{grpc.Creds(mutual)}
-		config.DialOptions = []grpc.DialOption{grpc.WithTransportCredentials(mutual)}
+	if s.SecuresLinks {
+		s.TLS = ""
 	}
+	config := servicetest.RemoteConfig(s.Wiring)
 	remoting.Prepare(config)
 	return config
-}
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		log.Panic(err)
-	}
-	return v
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -23,14 +22,11 @@ const (
 	lifetime = time.Second
 )
 
-func kinds(l *ledger) []*cluster.Kind {
-	kind := func(name string, produce actor.Producer) *cluster.Kind {
-		return cluster.NewKind(name, actor.PropsFromProducer(produce))
-	}
-	return []*cluster.Kind{
-		kind(visitKind, func() actor.Actor { return &visit{ledger: l} }),
-		kind(orderKind, func() actor.Actor { return new(order) }),
-		kind(counterKind, func() actor.Actor { return new(counter) }),
+func kinds(l *ledger) map[string]actor.Producer {
+	return map[string]actor.Producer{
+		visitKind:   func() actor.Actor { return &visit{ledger: l} },
+		orderKind:   func() actor.Actor { return new(order) },
+		counterKind: func() actor.Actor { return new(counter) },
 	}
 }
 

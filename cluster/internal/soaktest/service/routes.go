@@ -60,11 +60,11 @@ func (s *service) handler(group admin.Group) http.Handler {
 	}))
 	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
 	if s.isMember() {
-		status := admin.Handler(admin.Options{Tables: s.provider.Tables}, group, s.ledger)
+		status := admin.Handler(admin.Options{Tables: s.cluster.Provider.Tables}, group, s.ledger)
 		mux.Handle("/raft/", http.StripPrefix("/raft", status))
 	} else { // a client has no member, and so no status page
 		change("GET /raft/readyz", func(ctx context.Context, _ string) error {
-			return s.provider.Ready(ctx)
+			return s.cluster.Provider.Ready(ctx)
 		})
 	}
 	return mux

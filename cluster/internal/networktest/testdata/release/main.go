@@ -8,10 +8,7 @@ import (
 )
 
 func main() {
-	s, _ := proctest.Settings[struct {
-		service.Settings
-		NameServer string
-	}]()
+	s, _ := proctest.Settings[service.Settings]()
 	hosttest.UseNameServer(s.NameServer, 0)
-	service.Run(s.Settings)
+	service.Run(s)
 }
