@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/cluster/internal/topics"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 var triesAllPauses = flag.Bool("pauses", false, "try cold starts with all pauses from 0 to 12 s")
@@ -119,7 +120,7 @@ func grainOfNews(name string) topics.Subscription {
 func (e *estate) subscribe(m *machine, names ...string) {
 	e.Helper()
 	for _, name := range names {
-		eventually(e.T, func() error {
+		waittest.Retry(e.T, func() error {
 			return m.node.provider.subscriptions.propose(e.Context(),
 				topics.Change{Add: []topics.Subscription{grainOfNews(name)}})
 		})
@@ -137,7 +138,7 @@ func (e *estate) unsubscribe(m *machine, name string) {
 // awaitSubscribers waits until no process has anything left to save, and checks the stored names.
 func (e *estate) awaitSubscribers(want ...string) {
 	e.Helper()
-	eventually(e.T, func() error {
+	waittest.Retry(e.T, func() error {
 		if slices.ContainsFunc(e.running(), func(n *node) bool {
 			return n.provider.subscriptions.hasUnsaved()
 		}) {

@@ -15,6 +15,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // An account is the state of the tests' durable kind. Its messages are scripts.
@@ -170,7 +172,7 @@ func (e *estate) expectAccount(identity string, balance int, notes ...string) {
 
 func (e *estate) awaitAccount(identity string, balance int, notes ...string) {
 	e.Helper()
-	eventually(e.T, func() error { return e.call(identity, "").check(balance, notes...) })
+	waittest.Retry(e.T, func() error { return e.call(identity, "").check(balance, notes...) })
 }
 
 func (e *estate) partitions() []PartitionStatus {

@@ -24,6 +24,7 @@ import (
 	"example.com/raftactor/cluster/internal/durable/wire"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/internal/raftctl"
 )
 
@@ -302,7 +303,7 @@ func (a *audit) freeze(m *machine, isFrozen bool) {
 func (a *audit) awaitCalm() {
 	time.Sleep(10 * time.Second)
 	a.awaitHealth()
-	eventually(a.T, func() error {
+	waittest.Retry(a.T, func() error {
 		for k, p := range a.partitions() {
 			if len(p.Copies) != 3 || !slices.Equal(p.Copies, p.Wanted) {
 				return fmt.Errorf("partition %d: %+v", k, p)

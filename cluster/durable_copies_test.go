@@ -12,6 +12,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/copies"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // fill gives each of some accounts the balance of its number.
@@ -32,7 +33,7 @@ func (e *estate) expectFilled() {
 // order. The directories must have no others.
 func (e *estate) awaitCopies(want ...int) {
 	e.Helper()
-	eventually(e.T, func() error {
+	waittest.Retry(e.T, func() error {
 		counts := map[string]int{}
 		for k, p := range e.partitions() {
 			if p.Leader == "" || !slices.Equal(p.Copies, p.Wanted) {
@@ -219,7 +220,9 @@ func TestAProcessIsReadyOnlyWhenItsCopiesAreRebuilt(t *testing.T) {
 			e.crash(m)
 			e.wipe(m)
 			e.start(m)
-			eventually(e.T, func() error { return adminGroup{m.node.provider}.Health(e.Context()) })
+			waittest.Retry(e.T, func() error {
+				return adminGroup{m.node.provider}.Health(e.Context())
+			})
 		}
 		e.expectFilled()
 	})

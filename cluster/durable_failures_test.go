@@ -11,12 +11,14 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/cluster"
+
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // awaitFailed waits until the only partition lists one message, with a cause.
 func (e *estate) awaitFailed(cause string) (failed FailedMessage) {
 	e.Helper()
-	eventually(e.T, func() error {
+	waittest.Retry(e.T, func() error {
 		all := e.partitions()
 		if len(all) == 0 || len(all[0].Failed) != 1 ||
 			!strings.Contains(all[0].Failed[0].Cause, cause) {

@@ -10,6 +10,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 func TestARollingReplacementKeepsAllData(t *testing.T) {
@@ -197,7 +198,7 @@ func TestANewProcessThatRestartsStillWaitsForAllCopies(t *testing.T) {
 		e.fill()
 		e.crash(e.machines[0])
 		m := e.add(e.up()...)
-		eventually(e.T, func() error {
+		waittest.Retry(e.T, func() error {
 			if !slices.Contains(e.partitions()[0].Copies, m.Address) {
 				return fmt.Errorf("got %+v", e.partitions())
 			}

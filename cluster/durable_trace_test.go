@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor/cluster/example/durable/bank"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // exporter has the spans of all tests, because the durable grains use the global provider.
@@ -62,7 +63,7 @@ func (e *estate) spanAfter(
 	cause trace.SpanContext, name string, kind trace.SpanKind, more map[attribute.Key]string,
 ) (s tracetest.SpanStub) {
 	e.Helper()
-	eventually(e.T, func() error {
+	waittest.Retry(e.T, func() error {
 		spans := spansAfter(cause)
 		if len(spans) == 0 {
 			return fmt.Errorf("got no span, want %q", name)

@@ -20,6 +20,7 @@ import (
 	"example.com/raftactor/admin"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 	raftnode "example.com/raftactor/node"
 	"example.com/raftactor/persist"
 )
@@ -87,7 +88,7 @@ func TestEmergenciesEndWithAllDataAndNoProblem(t *testing.T) {
 func (s *site) expectWhole() {
 	s.awaitJoined(s.machines...)
 	s.addGroup("new")
-	eventually(s.T, func() error {
+	waittest.Retry(s.T, func() error {
 		out, err := s.ctl("status", "--all", "--insecure", "--at", addressesOf(s.machines))
 		if err != nil || !strings.Contains(out, "may lose 1 member. Each has a leader") {
 			time.Sleep(time.Second)
@@ -247,7 +248,7 @@ func (s *site) delete() {
 		s.must(err)
 	}
 	for _, m := range s.machines {
-		eventually(s.T, func() error {
+		waittest.Retry(s.T, func() error {
 			if err := s.values[m]["bank"].Err(); !errors.Is(err, raftactor.ErrDeleted) {
 				return fmt.Errorf("%s: got %v, want ErrDeleted", m.Address, err)
 			}

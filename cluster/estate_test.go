@@ -21,6 +21,7 @@ import (
 	"example.com/raftactor/cluster/internal/lease"
 	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // An estate has the machines of a simulated cluster. It fails the test if two processes serve one
@@ -168,7 +169,7 @@ func (e *estate) grow(contacts ...*machine) *machine {
 // awaitReady does what a deployment does with /readyz.
 func (e *estate) awaitReady(m *machine) {
 	e.Helper()
-	eventually(e.T, func() error {
+	waittest.Retry(e.T, func() error {
 		group, err := m.node.provider.Group(e.Context())
 		if err != nil {
 			return err
@@ -279,7 +280,7 @@ func (e *estate) running() (nodes []*node) {
 // settle waits until the running machines share the shards in one group, and returns its id.
 func (e *estate) settle() (groupID uint64) {
 	e.Helper()
-	eventually(e.T, func() error {
+	waittest.Retry(e.T, func() error {
 		groupID = 0
 		for _, n := range e.running() {
 			if err := n.checkSettled(e.Context(), len(e.running())); err != nil {

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // awaitGossip waits until gossip has a value for a key from exactly some processes.
@@ -21,7 +22,7 @@ func (n *node) awaitGossip(t *testing.T, key string, from ...*node) {
 		want = append(want, other.ActorSystem.ID)
 	}
 	slices.Sort(want)
-	eventually(t, func() error {
+	waittest.Retry(t, func() error {
 		values, err := n.Gossip.GetState(key)
 		if got := slices.Sorted(maps.Keys(values)); err != nil || !slices.Equal(got, want) {
 			return fmt.Errorf("got %q from %q and %v, want it from %q", key, got, err, want)

@@ -19,6 +19,7 @@ import (
 	"example.com/raftactor/cluster/internal/roster"
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // collect returns the values of gauges and counters, and the counts of histograms. The keys are the
@@ -119,7 +120,7 @@ func TestProtoClusterHasItsOwnMetrics(t *testing.T) {
 	n.token(t, "ann")
 	n.token(t, "ann")
 	n.Get("bob", "k")
-	eventually(t, func() error {
+	waittest.Retry(t, func() error {
 		got := collect(t, reader)
 		for name, want := range map[string]int64{
 			"virtualactors": 2, "members_count": 1, "virtualactor_spawn_duration k": 2,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/raftactor/cluster/internal/voters"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // spreadOver gives the machines one letter each as their zone, and adds the missing ones.
@@ -62,7 +63,7 @@ func TestAMemberThatHasLostItsVoteReplacesAVoter(t *testing.T) {
 
 func (n *node) awaitNote(t *testing.T, want string) {
 	t.Helper()
-	eventually(t, func() error {
+	waittest.Retry(t, func() error {
 		got := strings.Join(n.provider.Status(t.Context()).Notes, "\n")
 		if !strings.Contains(got, want) {
 			return fmt.Errorf("got the notes %q, want %q", got, want)
@@ -89,7 +90,7 @@ func TestTooFewZonesAreANoteAndOneWarningUntilAThirdOneJoins(t *testing.T) {
 				for _, e.template.Zone = range []string{"b", "c"} {
 					e.awaitReady(e.add(e.up()...))
 				}
-				eventually(e.T, func() error {
+				waittest.Retry(e.T, func() error {
 					if notes := n.provider.Status(e.Context()).Notes; len(notes) > 0 {
 						return fmt.Errorf("got the notes %q, want none", notes)
 					}

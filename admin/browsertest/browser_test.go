@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 )
 
 var (
@@ -84,16 +83,14 @@ func openURL(t *testing.T, url, certs string) browser {
 func (b browser) do(what, script string) {
 	b.Helper()
 	// The way to another page causes errors.
-	for start := time.Now(); ; time.Sleep(pollPause) {
+	poller.Retry(b, func() error {
 		result, err := b.tab.evaluate("String(Boolean(" + script + "))")
 		if result == "true" {
-			return
+			return nil
 		}
-		if time.Since(start) > patience {
-			text, _ := b.tab.evaluate("document.body.innerText")
-			b.Fatalf("%s: %v; the page shows\n%s", what, err, text)
-		}
-	}
+		text, _ := b.tab.evaluate("document.body.innerText")
+		return fmt.Errorf("%s: %v; the page shows\n%s", what, err, text)
+	})
 }
 
 // expect waits until the first element that a selector finds has a text.
@@ -142,7 +139,7 @@ func hasNotice(level, text string) string {
 func (b browser) act(level, text string, buttons ...string) {
 	b.Helper()
 	const unsent = "document.querySelector('#notices').textContent.includes('other windows')"
-	eventually(b.T, "sending the action", func() bool {
+	poller.Until(b.T, "sending the action", func() bool {
 		for _, button := range buttons {
 			b.click(button)
 		}

@@ -49,7 +49,7 @@ func startChromium(t *testing.T, p profile) tab {
 
 // removeProfile removes a directory to which the children of an ended browser may still write.
 func removeProfile(t *testing.T, dir string) {
-	eventually(t, "removing "+dir, func() bool { return os.RemoveAll(dir) == nil })
+	poller.Until(t, "removing "+dir, func() bool { return os.RemoveAll(dir) == nil })
 }
 
 // start opens the tab. An exception in its page fails the test.

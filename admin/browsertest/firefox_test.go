@@ -99,7 +99,7 @@ func startFirefox(t *testing.T, p profile) tab {
 	proctest.Start(t, "Firefox", cmd)
 
 	m := &marionette{}
-	eventually(t, "Firefox listens", func() bool {
+	poller.Until(t, "Firefox listens", func() bool {
 		m.conn, err = net.Dial("tcp", address)
 		return err == nil
 	})

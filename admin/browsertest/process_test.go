@@ -17,6 +17,7 @@ import (
 	"example.com/raftactor/admin"
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/proxytest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // pageAddress is the variable with the address of the page. With it, this program is a member.
@@ -31,7 +32,7 @@ const wrongMember = "BROWSERTEST_WRONG"
 // patience limits each step. On a busy machine, 1,000 groups start slowly.
 const patience = 3 * time.Minute
 
-const pollPause = 50 * time.Millisecond
+var poller = waittest.Poller{Timeout: patience, Pause: 50 * time.Millisecond}
 
 func TestMain(m *testing.M) {
 	if address := os.Getenv(pageAddress); address != "" {
@@ -132,7 +133,7 @@ func (p *process) url() string { return pageURL("http", p.page) }
 // await waits until the process serves its page.
 func (p *process) await(t *testing.T) {
 	t.Helper()
-	eventually(t, "the process serves", func() bool {
+	poller.Until(t, "the process serves", func() bool {
 		response, err := http.Get("http://" + p.page + "/raft/readyz")
 		if err == nil {
 			response.Body.Close()
@@ -144,22 +145,13 @@ func (p *process) await(t *testing.T) {
 // post repeats a request until it succeeds, as a script of another operator might.
 func (p *process) post(t *testing.T, path string) {
 	t.Helper()
-	eventually(t, "POST "+path, func() bool {
+	poller.Until(t, "POST "+path, func() bool {
 		response, err := http.Post("http://"+p.page+path, "", nil)
 		if err == nil {
 			response.Body.Close()
 		}
 		return err == nil && response.StatusCode < http.StatusMultipleChoices
 	})
-}
-
-func eventually(t *testing.T, what string, isTrue func() bool) {
-	t.Helper()
-	for start := time.Now(); !isTrue(); time.Sleep(pollPause) {
-		if time.Since(start) > patience {
-			t.Fatalf("timed out: %s", what)
-		}
-	}
 }
 
 func must(t *testing.T, err error) {

@@ -33,7 +33,7 @@ func startProxy(t *testing.T, p *process, pattern string, intercept http.Handler
 
 func awaitPort(t *testing.T, address string) {
 	t.Helper()
-	eventually(t, "a server at "+address, func() bool {
+	poller.Until(t, "a server at "+address, func() bool {
 		conn, err := net.Dial("tcp", address)
 		if err == nil {
 			conn.Close()

@@ -30,6 +30,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/internal/platform/disk"
 )
 
@@ -254,7 +255,7 @@ func TestAlertsAndDashboardNameExistingMetrics(t *testing.T) {
 	defer unfounded.Close(context.Background())
 	for scraper, accept := range acceptHeaders {
 		missing := slices.Clone(names)
-		eventually(t, func() error {
+		poller.Retry(t, func() error {
 			for _, each := range p[:2] {
 				_ = each.diary.Remove(t.Context(), 99) // a rejection
 				page, request := httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil)
@@ -290,14 +291,5 @@ func dashboardQueries(t *testing.T) (queries []string) {
 	return queries
 }
 
-// eventually repeats a check until it succeeds, for a minute at most.
-func eventually(t *testing.T, try func() error) {
-	t.Helper()
-	for start := time.Now(); ; time.Sleep(200 * time.Millisecond) {
-		if err := try(); err == nil {
-			return
-		} else if time.Since(start) > time.Minute {
-			t.Fatal(err)
-		}
-	}
-}
+// poller leaves Prometheus and the members time between two requests.
+var poller = waittest.Poller{Pause: 200 * time.Millisecond}

@@ -92,7 +92,7 @@ func (s *prometheusServer) query(endpoint string, form url.Values) ([]map[string
 // awaitSeries waits until a query has had a result at some time.
 func (s *prometheusServer) awaitSeries(query string) {
 	s.t.Helper()
-	eventually(s.t, func() error {
+	poller.Retry(s.t, func() error {
 		found, err := s.query("query_range", url.Values{
 			"query": {query}, "step": {"1s"},
 			"start": {s.started.Format(time.RFC3339)}, "end": {time.Now().Format(time.RFC3339)},
@@ -112,7 +112,7 @@ func (s *prometheusServer) awaitAlerts(names ...string) {
 	if len(names) > 0 {
 		query = `ALERTS{alertstate="firing"}`
 	}
-	eventually(s.t, func() error {
+	poller.Retry(s.t, func() error {
 		alerts, err := s.query("query", url.Values{"query": {query}})
 		isSilent := func(name string) bool {
 			return !slices.ContainsFunc(alerts, func(labels map[string]string) bool {

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/proxytest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 var version = flag.String("protoactor", "", "the version of protoactor-go; default: the pinned one")
@@ -105,15 +105,11 @@ func (c *cluster) record(p *process, line string) {
 // await waits for a condition, which it checks with the mutex held.
 func (c *cluster) await(what string, holds func() bool) {
 	c.Helper()
-	for start := time.Now(); time.Since(start) < time.Minute; time.Sleep(10 * time.Millisecond) {
+	waittest.Until(c, what, func() bool {
 		c.mu.Lock()
-		isDone := holds()
-		c.mu.Unlock()
-		if isDone {
-			return
-		}
-	}
-	c.Fatal("timed out waiting for", what)
+		defer c.mu.Unlock()
+		return holds()
+	})
 }
 
 // awaitCommands waits until each process has count commands of each of them.

@@ -9,6 +9,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // The former leader has paused its heartbeats, and its process stays reachable.
@@ -125,7 +126,7 @@ func TestAFormerLeaderDoesNotOvertakeASuccessorWithASlowDisk(t *testing.T) {
 			p.Disk.SetSyncTime(2 * time.Second)
 		}
 		add(w.T, w.values[0], 1)
-		eventually(w.T, "member 2 has the log", func() bool {
+		waittest.Until(w.T, "member 2 has the log", func() bool {
 			return w.status(1).AppliedIndex == w.status(0).LastIndex
 		})
 		_ = w.values[0].TransferLeadership(patient(w.T), 2) // it ends before the election

@@ -15,6 +15,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // A movingGroup is the group "sum" with a client that was given the address of its first process.
@@ -52,7 +53,7 @@ func (g *movingGroup) join(k int) (*simtest.Process, *sumValue) {
 	p := g.world.Process()
 	p.Options.Join = g.processes[k].Address
 	added := closing(g.t)(raftactor.Open(p.System, "sum", p.Options, addUp))
-	eventually(g.t, "the new member votes", func() bool {
+	waittest.Until(g.t, "the new member votes", func() bool {
 		members := statusOf(g.t, added).Members
 		isLearner := func(m *raft.MemberInfo) bool { return !m.Voter }
 		return len(members) == 4 && !slices.ContainsFunc(members, isLearner) &&

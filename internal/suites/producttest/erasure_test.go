@@ -13,6 +13,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // setAddress returns the stored text, so the result for its client has it, too.
@@ -55,7 +56,7 @@ func TestTheStepsOfTheManualEraseDeletedData(t *testing.T) {
 				whileDown(&p[k].Options)
 				p[k].Restart()
 				open(k)
-				eventually(t, "the member is ready", func() bool {
+				waittest.Until(t, "the member is ready", func() bool {
 					s, err := values[k].LeaderStatus(patient(t))
 					isLearner := func(m *raft.MemberInfo) bool { return !m.Voter }
 					return err == nil && len(s.Members) == len(p) &&

@@ -13,6 +13,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // A trio is a group of three members whose machines and disks can be made slow. Member 1 leads at
@@ -201,7 +202,7 @@ func TestAFormerLeaderThatHasRecoveredCampaignsInTime(t *testing.T) {
 		go w.values[0].Propose(w.Context(), 1)
 		time.Sleep(500 * time.Millisecond)
 		w.processes[1].Disk.SetSyncTime(simtest.Forever)
-		eventually(w.T, "the leader gives way", func() bool { return w.status(0).Leader != 1 })
+		waittest.Until(w.T, "the leader gives way", func() bool { return w.status(0).Leader != 1 })
 		w.setApplyTime(0, 0)
 		w.processes[2].Restart()
 		w.open(2)
@@ -526,7 +527,7 @@ func TestALearnerIsNotReadyWhileItsLeaderHangs(t *testing.T) {
 		learner.ID, learner.Learner, learner.Join = 2, true, w.processes[0].Address
 		w.open(0)
 		w.open(1)
-		eventually(t, "the learner is ready", func() bool { return w.isReady(1) })
+		waittest.Until(t, "the learner is ready", func() bool { return w.isReady(1) })
 		w.setApplyTime(0, simtest.Forever)
 		ctx, cancel := context.WithTimeout(w.Context(), 4*time.Second)
 		defer cancel()
@@ -601,7 +602,7 @@ func TestAFollowerThatLacksCommittedEntriesIsNotReady(t *testing.T) {
 			w.Errorf("got %v, want a member that is not ready", w.status(2))
 		}
 		w.heal()
-		eventually(w.T, "readiness", func() bool { return w.isReady(2) })
+		waittest.Until(w.T, "readiness", func() bool { return w.isReady(2) })
 		if got, want := w.status(2).AppliedIndex, w.status(0).CommitIndex; got != want {
 			w.Errorf("got a ready member at %d, want %d", got, want)
 		}

@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 type sumRecord = raftactor.Record[int, int]
@@ -78,7 +79,9 @@ func loopAtTheEnd(ctx context.Context, t *testing.T, v *sumValue) loop[int, int]
 
 func expectNoSubscribers(t *testing.T, v *sumValue) {
 	t.Helper()
-	eventually(t, "the subscription ends", func() bool { return statusOf(t, v).Subscribers == 0 })
+	waittest.Until(t, "the subscription ends", func() bool {
+		return statusOf(t, v).Subscribers == 0
+	})
 }
 
 func TestFollowYieldsWhatAnActorGets(t *testing.T) {

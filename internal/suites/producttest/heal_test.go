@@ -14,6 +14,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/persist"
 )
 
@@ -70,7 +71,7 @@ func healingSums(t *testing.T, w *simtest.World) ([]*simtest.Process, []*sumValu
 
 func awaitVote(t *testing.T, v *sumValue) {
 	t.Helper()
-	eventually(t, "the member votes", func() bool {
+	waittest.Until(t, "the member votes", func() bool {
 		return isVoter(statusOf(t, v)) && !errors.Is(v.Health(t.Context()), raft.ErrNotReady)
 	})
 }

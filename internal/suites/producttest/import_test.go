@@ -14,6 +14,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // oldIndex is the last revision of the system that the data comes from.
@@ -63,7 +64,7 @@ func reopenSums(t *testing.T, processes ...*simtest.Process) []*sumValue {
 func expectSums(t *testing.T, want int, values ...*sumValue) {
 	t.Helper()
 	for k, v := range values {
-		eventually(t, fmt.Sprint("value ", k, " is healthy"), func() bool {
+		waittest.Until(t, fmt.Sprint("value ", k, " is healthy"), func() bool {
 			return v.Health(t.Context()) == nil && len(statusOf(t, v).Problems) == 0
 		})
 		got := 0

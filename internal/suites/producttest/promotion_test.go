@@ -9,6 +9,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 func TestASickMemberGetsNoVoteThatTheMajorityWouldNeed(t *testing.T) {
@@ -91,7 +92,9 @@ func TestAJoinerGetsNoVoteBesideALostVoter(t *testing.T) {
 						closeSums(t, members[2])
 						reopenSum(t, p[2])
 					}
-					eventually(t, "it votes", func() bool { return isVoter(statusOf(t, joiner)) })
+					waittest.Until(t, "it votes", func() bool {
+						return isVoter(statusOf(t, joiner))
+					})
 				})
 			})
 		}
@@ -105,6 +108,6 @@ func TestAJoinerGetsAVoteThatTheMajorityDoesNotNeed(t *testing.T) {
 		closeSums(t, openSum(t, p...)[3])
 		joining.Options.Join = p[0].Address
 		joiner := openSumIn(t, joining, addUp)
-		eventually(t, "the joiner votes", func() bool { return isVoter(statusOf(t, joiner)) })
+		waittest.Until(t, "the joiner votes", func() bool { return isVoter(statusOf(t, joiner)) })
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"example.com/raftactor"
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // afterIdleHeartbeat is a time from the loss of a voter until early in a pause of its leader.
@@ -121,7 +122,9 @@ func joinSumAt(t *testing.T, group string, contact *simtest.Process, joiners []*
 	for _, p := range joiners {
 		p.Options.Join = contact.Address
 		joiner := openSumsAt(t, group, p)[0]
-		eventually(t, "the joiner votes", func() bool { return joiner.Health(t.Context()) == nil })
+		waittest.Until(t, "the joiner votes", func() bool {
+			return joiner.Health(t.Context()) == nil
+		})
 	}
 }
 

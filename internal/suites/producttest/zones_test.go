@@ -14,6 +14,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // renewals loses a hidden field, and sets the number of its schema when it is restored.
@@ -74,11 +75,7 @@ func (l *warningLog) has(text string) bool {
 
 func (l *warningLog) await(t *testing.T, text string) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); !l.has(text); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("no warning has %q", text)
-		}
-	}
+	waittest.Until(t, "a warning with "+text, func() bool { return l.has(text) })
 }
 
 // In Berlin, six months after 09:00 in January is 07:00 UTC in time.Local, and 08:00 in a fixed

@@ -1,10 +1,11 @@
 package link
 
 import (
+	"fmt"
 	"testing"
-	"time"
 
 	"example.com/raftactor/internal/harness/proxytest"
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // Each member sends on the connections that its own system dials, so an election needs both.
@@ -14,21 +15,18 @@ func TestBothSidesReportARouteThatFailsInOneDirection(t *testing.T) {
 	await := func(want ...uint64) {
 		t.Helper()
 		for k, m := range []*member{one.Link.(*member), two.Link.(*member)} {
-			for end := time.Now().Add(time.Minute); m.Disconnected() != want[k]; {
-				if time.Sleep(10 * time.Millisecond); time.Now().After(end) {
-					t.Fatalf("member %d has the bits %b, want %b", m.id,
-						m.Disconnected(), want[k])
+			waittest.Retry(t, func() error {
+				if got := m.Disconnected(); got != want[k] {
+					return fmt.Errorf("member %d has the bits %b, want %b", m.id, got, want[k])
 				}
-			}
+				return nil
+			})
 		}
 	}
 	expectListening := func(want uint64) {
 		t.Helper()
-		for end := time.Now().Add(time.Minute); one.Link.(*member).Listening() != want; {
-			if time.Sleep(10 * time.Millisecond); time.Now().After(end) {
-				t.Fatalf("member 1 does not report the listening members %b", want)
-			}
-		}
+		what := fmt.Sprintf("member 1 reports the listening members %b", want)
+		waittest.Until(t, what, func() bool { return one.Link.(*member).Listening() == want })
 	}
 	expectListening(0b10)
 	b.proxy.Silence(proxytest.ToServer, true)

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/node"
 )
 
@@ -36,17 +37,8 @@ func connectByName(t *testing.T) (*peer, *testSystem, *nameServer) {
 	})
 	register(t, a, 1, node.Member{ID: 2, Suffrage: node.Voter, Address: b.cfg.Address})
 	p := a.peer(b.cfg.Address)
-	await(t, "the control connection", p.outbound[controlConn].isConnected)
+	waittest.Until(t, "the control connection", p.outbound[controlConn].isConnected)
 	return p, b, names
-}
-
-func await(t *testing.T, what string, isDone func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !isDone(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timed out: %s", what)
-		}
-	}
 }
 
 func TestAConnectedPeerNeedsNoNameServer(t *testing.T) {
@@ -77,12 +69,12 @@ func TestNoAddressOutlastsItsConnections(t *testing.T) {
 	p, _, names := connectByName(t)
 	names.isDown.Store(true)
 	p.outbound[controlConn].close()
-	await(t, "a note", func() bool { return len(p.t.Notes()) > 0 })
+	waittest.Until(t, "a note", func() bool { return len(p.t.Notes()) > 0 })
 	if got := p.t.Notes()[0]; !strings.Contains(got, "lookup db2.test: server misbehaving") {
 		t.Errorf("got the note %q, want the failed lookup", got)
 	}
 	names.isDown.Store(false)
-	await(t, "a new connection", p.outbound[controlConn].isConnected)
+	waittest.Until(t, "a new connection", p.outbound[controlConn].isConnected)
 	if got := p.t.Notes(); len(got) > 0 {
 		t.Errorf("got the notes %q, want none", got)
 	}

@@ -57,7 +57,7 @@ func TestAFollowerLearnsThatTheLeadersReplyIsTooLarge(t *testing.T) {
 		pids = append(pids, pid)
 	}
 	i := 0
-	eventually(t, "the rejection", func() bool {
+	poller.Until(t, "the rejection", func() bool {
 		i = 1 - i
 		future := systems[i].cfg.Actors.Root.RequestFuture(pids[i], &raft.Propose{}, time.Minute)
 		reply, _ := future.Result()

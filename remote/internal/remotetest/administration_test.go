@@ -218,7 +218,7 @@ func TestTheTransportOnASharedPortNeedsAMembersCertificate(t *testing.T) {
 			check(t, client.ProposeAsync(t.Context(), nil, func(_ raft.Result, err error) {
 				isApplied.Store(err == nil)
 			}))
-			eventually(t, "a result or a warning", func() bool {
+			poller.Until(t, "a result or a warning", func() bool {
 				return isApplied.Load() || strings.Contains(log.String(), "a member's certificate")
 			})
 			if isApplied.Load() != isMember {

@@ -163,7 +163,7 @@ func TestErrorsHaveTheCauseOfAFailedConnection(t *testing.T) {
 		if _, err := client.Status(h.ctx, pid); !strings.Contains(fmt.Sprint(err), cause) {
 			t.Fatalf("got %v, want %q", err, cause)
 		}
-		eventually(t, "the error of a proposal has "+cause, func() bool {
+		poller.Until(t, "the error of a proposal has "+cause, func() bool {
 			ctx, cancel := context.WithTimeout(h.ctx, 50*time.Millisecond)
 			defer cancel()
 			_, err := client.Propose(ctx, nil)

@@ -106,6 +106,6 @@ func TestAPortWithoutRemotingLogsTheRemedy(t *testing.T) {
 		defer c.Close()
 		_, err = c.Write([]byte(start))
 		check(t, err)
-		eventually(t, want, func() bool { return strings.Contains(log.String(), want) })
+		poller.Until(t, want, func() bool { return strings.Contains(log.String(), want) })
 	}
 }

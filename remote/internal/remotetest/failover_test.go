@@ -55,7 +55,7 @@ func (g *group) failOver(work func()) time.Duration {
 	check(g, err)
 	took := time.Since(begin)
 	process.Resume()
-	eventually(g, "the former leader catches up", func() bool {
+	poller.Until(g, "the former leader catches up", func() bool {
 		return g.status(leader).GetAppliedIndex() >= uint64(result.Index)
 	})
 	return took.Round(time.Millisecond)

@@ -86,7 +86,7 @@ func TestACertificateThatExpiresSoonIsReported(t *testing.T) {
 		raftremote.Config{TLS: material, Logger: newTestLogger(&log)})
 	check(t, err)
 	defer r.Stop(t.Context())
-	eventually(t, "the warning", func() bool {
+	poller.Until(t, "the warning", func() bool {
 		return strings.Contains(log.String(), "the TLS certificate expires at")
 	})
 	if hours := hoursOf(t, reader, "raftactor.tls.expiry"); hours != 24 {
@@ -108,11 +108,11 @@ func TestTheMetricsOfACertificateReturnWithTheConnections(t *testing.T) {
 		r, err := raftremote.Start(system,
 			raftremote.Config{TLS: material, Logger: newTestLogger(&log)})
 		check(t, err)
-		eventually(t, "the metric", func() bool {
+		poller.Until(t, "the metric", func() bool {
 			return hoursOf(t, reader, "raftactor.tls.expiry") == 24
 		})
 		check(t, r.Stop(t.Context()))
-		eventually(t, "the end of the metric", func() bool {
+		poller.Until(t, "the end of the metric", func() bool {
 			return hoursOf(t, reader, "raftactor.tls.expiry") == 0
 		})
 	}

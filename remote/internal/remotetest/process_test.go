@@ -18,6 +18,7 @@ import (
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/harness/proctest"
 	"example.com/raftactor/internal/harness/proxytest"
+	"example.com/raftactor/internal/harness/waittest"
 	raftremote "example.com/raftactor/remote"
 )
 
@@ -40,6 +41,8 @@ func TestMain(m *testing.M) {
 
 // patience limits a test that waits for something. It is long, since the machine may be busy.
 const patience = 20 * time.Second
+
+var poller = waittest.Poller{Timeout: patience, Pause: 5 * time.Millisecond}
 
 // memberConfig configures a member's process.
 type memberConfig struct {
@@ -258,17 +261,17 @@ func (g *group) propose() uint64 {
 }
 
 // leader returns the id of the leader.
-func (g *group) leader() int {
+func (g *group) leader() (id int) {
 	g.Helper()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		for id := range g.processes {
-			if s := g.status(id + 1); s != nil && s.Role == raft.Status_LEADER {
-				return id + 1
+	poller.Until(g, "a leader", func() bool {
+		for id = 1; id <= len(g.processes); id++ {
+			if g.status(id).GetRole() == raft.Status_LEADER {
+				return true
 			}
 		}
-	}
-	g.Fatal("there is no leader")
-	return 0
+		return false
+	})
+	return id
 }
 
 // status returns the status of a member, or nil if it does not answer.
@@ -282,7 +285,7 @@ func (g *group) status(id int) *raft.Status {
 // term waits for the status of a member, and returns its term.
 func (g *group) term(id int) (term uint64) {
 	g.Helper()
-	eventually(g, "the member answers", func() bool {
+	poller.Until(g, "the member answers", func() bool {
 		term = g.status(id).GetTerm()
 		return term != 0
 	})
@@ -293,15 +296,5 @@ func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-// eventually waits until a condition holds.
-func eventually(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out: %s", what)
-		}
 	}
 }

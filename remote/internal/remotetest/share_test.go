@@ -118,7 +118,7 @@ func TestFurtherOptionsThatGuardNothingAreOnlyLogged(t *testing.T) {
 				o := c.second
 				o.Logger = hclog.New(&hclog.LoggerOptions{Output: &log, Level: hclog.Warn})
 				use(o)
-				eventually(t, "the options are logged", func() bool {
+				poller.Until(t, "the options are logged", func() bool {
 					return !slices.ContainsFunc(c.words, func(word string) bool {
 						return !strings.Contains(log.String(), word)
 					})

@@ -184,7 +184,7 @@ func TestMembersAndClientsWithTLSRefuseARemotingWithoutPrepare(t *testing.T) {
 	startPlainRemoting(t, s, remoting.Prepare, remote.WithServerOptions())
 	_, err := raftactor.Open(s, "further", o, addTo)
 	wantWords(t, err, "remoting.Prepare")
-	eventually(t, "a problem", func() bool {
+	poller.Until(t, "a problem", func() bool {
 		status, err := v.Status(patient(t))
 		return err == nil && strings.Contains(status.String(), "remoting.Prepare")
 	})

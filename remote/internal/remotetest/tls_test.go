@@ -87,7 +87,7 @@ func TestCertificatesAreReloaded(t *testing.T) {
 	}
 	var expiry time.Time
 	c.authority.Validity = 2 * time.Second
-	eventually(t, "the status shows that the certificate expires", func() bool {
+	poller.Until(t, "the status shows that the certificate expires", func() bool {
 		if time.Now().After(expiry) { // a busy member may not have read the last one in time
 			c.authority.Validity += time.Second
 			c.writeFirst()
@@ -98,16 +98,16 @@ func TestCertificatesAreReloaded(t *testing.T) {
 	if got := g.term(g.leader()); got != term {
 		t.Errorf("term %d after the renewal, want %d", got, term)
 	}
-	eventually(t, "the certificate has expired", func() bool { return time.Now().After(expiry) })
+	poller.Until(t, "the certificate has expired", func() bool { return time.Now().After(expiry) })
 	for _, p := range g.proxies {
 		p.Cut()
 	}
-	eventually(t, "the links are gone", func() bool { return g.status(1) == nil })
+	poller.Until(t, "the links are gone", func() bool { return g.status(1) == nil })
 	c.authority.Validity = 0
 	c.write()
 	r, err := g.client.Propose(t.Context(), nil)
 	check(t, err)
-	eventually(t, "the member is back", func() bool {
+	poller.Until(t, "the member is back", func() bool {
 		return g.status(1).GetAppliedIndex() >= uint64(r.Index) && !isReported()
 	})
 }
@@ -186,9 +186,9 @@ func TestBothSidesLogWhyTheyDoNotConnect(t *testing.T) {
 			if _, err := client.Propose(ctx, nil); err == nil {
 				t.Error("the client has access")
 			}
-			eventually(t, "the member logs the cause",
+			poller.Until(t, "the member logs the cause",
 				func() bool { return strings.Contains(p.Log.String(), test.logged) })
-			eventually(t, "the client logs "+test.caused, func() bool {
+			poller.Until(t, "the client logs "+test.caused, func() bool {
 				return strings.Contains(log.String(), test.caused)
 			})
 		})
@@ -231,7 +231,7 @@ func TestClientsDoNotKeepMembersApart(t *testing.T) {
 	own := raft.NewClient(system, pid)
 	defer own.Close()
 	check(t, own.AddMember(ctx, 2, joiner.address))
-	eventually(t, "the new member catches up", func() bool { return own.Promote(ctx, 2) == nil })
+	poller.Until(t, "the new member catches up", func() bool { return own.Promote(ctx, 2) == nil })
 }
 
 // A system cannot speak for a member of another one, although its certificate is valid for the same
@@ -247,7 +247,7 @@ func TestNoSystemSpeaksForAnother(t *testing.T) {
 		ID: uint64(victim), Listen: g.processes[victim-1].listen, Advertise: g.addresses[victim-1], Founders: g.addresses,
 		Certificate: c.path("system4"),
 	})
-	eventually(t, "the members refuse the impostor", func() bool {
+	poller.Until(t, "the members refuse the impostor", func() bool {
 		return strings.Contains(g.processes[g.leader()-1].Log.String(), "which belongs to system")
 	})
 	time.Sleep(200 * time.Millisecond)
@@ -263,7 +263,7 @@ func TestNoSystemSpeaksForAnother(t *testing.T) {
 		ID: uint64(victim), Listen: g.processes[victim-1].listen, Advertise: g.addresses[victim-1], Founders: g.addresses,
 		Certificate: c.path(fmt.Sprint("system", victim)),
 	})
-	eventually(t, "the true system is accepted", func() bool { return g.status(victim) != nil })
+	poller.Until(t, "the true system is accepted", func() bool { return g.status(victim) != nil })
 }
 
 // Invalid files do not replace the certificates in use.
@@ -276,23 +276,23 @@ func TestInvalidTLSFilesAreIgnored(t *testing.T) {
 	c.authority.Validity = -time.Second // the error has the current time, so it is never the same
 	check(t, c.authority.WriteFiles(c.dir, "system2", "raft://c/system2", "127.0.0.1"))
 	for _, p := range g.processes[:2] {
-		eventually(t, "the member logs the damage", func() bool {
+		poller.Until(t, "the member logs the damage", func() bool {
 			return strings.Contains(p.Log.String(), "cannot reload the TLS files")
 		})
 	}
 	g.proxies[0].Cut()
 	g.propose()
-	eventually(t, "member 1 is connected again", func() bool { return g.status(1) != nil })
+	poller.Until(t, "member 1 is connected again", func() bool { return g.status(1) != nil })
 	reports := func(want bool) func() bool {
 		return func() bool {
 			s := g.status(1)
 			return s != nil && strings.Contains(fmt.Sprint(s.Problems), "cannot reload") == want
 		}
 	}
-	eventually(t, "the status has the problem", reports(true))
+	poller.Until(t, "the status has the problem", reports(true))
 	c.authority.Validity = 0
 	c.writeFirst()
-	eventually(t, "the problem ends", reports(false))
+	poller.Until(t, "the problem ends", reports(false))
 }
 
 func TestATruncatedAuthorityGetsAWarningAndANote(t *testing.T) {
@@ -311,12 +311,12 @@ func TestATruncatedAuthorityGetsAWarningAndANote(t *testing.T) {
 			return s != nil && strings.Contains(fmt.Sprint(s.Notes), want) == isWanted
 		}
 	}
-	eventually(t, "the status has the note", reports(true))
-	eventually(t, "the member warns", func() bool {
+	poller.Until(t, "the status has the note", reports(true))
+	poller.Until(t, "the member warns", func() bool {
 		return strings.Contains(g.processes[0].Log.String(), want)
 	})
 	check(t, os.WriteFile(c.path("ca.crt"), whole, 0o600))
-	eventually(t, "the note ends", reports(false))
+	poller.Until(t, "the note ends", reports(false))
 }
 
 // Nothing that strangers or clients send to the port stops a member or changes its term.
@@ -418,10 +418,10 @@ func TestTheAuthorityIsReplaced(t *testing.T) {
 		_, err := c.Status(h.ctx, h.address("g"))
 		return err == nil
 	}
-	eventually(t, "both authorities count", func() bool { return works(before) && works(after) })
+	poller.Until(t, "both authorities count", func() bool { return works(before) && works(after) })
 	check(t, next.authority.WriteFiles(h.dir, "system1", "raft://c/system1", "127.0.0.1"))
 	check(t, os.WriteFile(h.path("ca.crt"), next.authority.PEM(), 0o600))
-	eventually(t, "the old authority is rejected", func() bool {
+	poller.Until(t, "the old authority is rejected", func() bool {
 		conn, err := tls.Dial("tcp", h.pid.Address, old)
 		check(t, err)
 		defer conn.Close()
@@ -429,7 +429,7 @@ func TestTheAuthorityIsReplaced(t *testing.T) {
 		_, err = conn.Read(make([]byte, 1))
 		return strings.Contains(fmt.Sprint(err), "remote error")
 	})
-	eventually(t, "the old client is disconnected", func() bool { return !works(before) })
+	poller.Until(t, "the old client is disconnected", func() bool { return !works(before) })
 	if !works(after) {
 		t.Error("the client of the new authority was disconnected")
 	}

@@ -71,7 +71,7 @@ func startControlPlane(t *testing.T, s sandbox) string {
 		--token-auth-file=tokens.csv --service-cluster-ip-range=10.96.0.0/24
 		--service-account-key-file=key --service-account-signing-key-file=key
 		--service-account-issuer=kubetest --disable-admission-plugins=TaintNodesByCondition`)
-	eventually(t, "the API server is ready", func() bool {
+	poller.Until(t, "the API server is ready", func() bool {
 		return callAPI("GET", "/readyz", nil, nil) == nil &&
 			callAPI("GET", "/api/v1/namespaces/default", nil, nil) == nil
 	})
@@ -83,7 +83,7 @@ func startControlPlane(t *testing.T, s sandbox) string {
 		controllers)
 	must(t, callAPI("PATCH", namespace, json.RawMessage(
 		`{"metadata":{"labels":{"pod-security.kubernetes.io/enforce":"restricted"}}}`), nil))
-	eventually(t, "the controllers work", func() bool {
+	poller.Until(t, "the controllers work", func() bool {
 		return callAPI("GET", namespace+"/serviceaccounts/default", nil, nil) == nil
 	})
 	return dir + "kubeconfig"

@@ -64,7 +64,7 @@ func (o *operator) deployBesideACrashedPod() {
 func (o *operator) deployWhileAllCrash() {
 	const apply = "apply -f examples/kv/kubernetes.yaml"
 	awaitLimit := func(name, limit string) {
-		eventually(o.t, name+" has "+limit, func() bool {
+		poller.Until(o.t, name+" has "+limit, func() bool {
 			return hasMemoryLimit(o.pod(name), limit)
 		})
 	}

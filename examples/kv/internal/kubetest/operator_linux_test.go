@@ -99,7 +99,7 @@ func (o *operator) interrupt(
 			o.t.Errorf("the script %q has succeeded despite %v", name, signal)
 		}
 	}()
-	eventually(o.t, "the script "+name+" is to be interrupted", isDue)
+	poller.Until(o.t, "the script "+name+" is to be interrupted", isDue)
 }
 
 // kubectl runs a command of the test itself, and returns its output.

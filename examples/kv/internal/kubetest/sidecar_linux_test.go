@@ -77,7 +77,7 @@ func (o *operator) injectSidecars() (stop func()) {
 	configuration.Name = "mesh"
 	await := func(want bool) {
 		const try = "-n default run try --image=try --dry-run=server -o jsonpath={..image}"
-		eventually(o.t, "the API server knows its webhooks", func() bool {
+		poller.Until(o.t, "the API server knows its webhooks", func() bool {
 			return strings.Contains(o.kubectl(try), sidecarImage) == want
 		})
 	}

@@ -11,10 +11,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.com/raftactor/internal/harness/waittest"
 )
 
 // patience ends a step that never would. The timeouts in the scripts are for large states.
 const patience = 5 * time.Minute
+
+var poller = waittest.Poller{Timeout: patience, Pause: 100 * time.Millisecond}
 
 const (
 	offsiteAddress = gateway + ":8000"
@@ -45,7 +49,7 @@ func (u *user) serveOffsite() {
 	must(u.t, os.Mkdir(u.dir+"/offsite", 0o700))
 	must(u.t, exec.Command("rclone", "--config", os.DevNull, "serve", "webdav", "--addr",
 		offsiteAddress, u.dir+"/offsite").Start())
-	eventually(u.t, "the remote listens", func() bool {
+	poller.Until(u.t, "the remote listens", func() bool {
 		conn, err := net.Dial("tcp", offsiteAddress)
 		return err == nil && conn.Close() == nil
 	})
@@ -56,7 +60,7 @@ func (u *user) members(count int) (pods []*pod) {
 	u.t.Helper()
 	for id := 1; id <= count; id++ {
 		name := fmt.Sprint(u.name, "-", id)
-		eventually(u.t, name+" is ready", func() bool { return u.pod(name).serves() })
+		poller.Until(u.t, name+" is ready", func() bool { return u.pod(name).serves() })
 		pods = append(pods, u.pod(name))
 	}
 	return pods
@@ -88,7 +92,7 @@ func (u *user) put(p *pod, key, value string) {
 // awaitWrite repeats a write until a pod acknowledges it.
 func (u *user) awaitWrite(p *pod, key string) {
 	u.t.Helper()
-	eventually(u.t, p.Name+" accepts a write", func() bool {
+	poller.Until(u.t, p.Name+" accepts a write", func() bool {
 		status, _ := u.request(p, "PUT", key, "done")
 		return status/100 == 2
 	})
@@ -156,7 +160,7 @@ func (u *user) loseQuorum() (survivor *pod) {
 	must(u.t, rest[0].lose())
 	survivor = rest[1]
 	probes := survivor.Spec.Containers[0]
-	eventually(u.t, "the survivor is not ready", func() bool {
+	poller.Until(u.t, "the survivor is not ready", func() bool {
 		return !survivor.passes(u.t.Context(), probes.ReadinessProbe)
 	})
 	if !survivor.passes(u.t.Context(), probes.LivenessProbe) {
@@ -169,13 +173,4 @@ func (u *user) glob(pattern string) []string {
 	files, err := filepath.Glob(pattern)
 	must(u.t, err)
 	return files
-}
-
-func eventually(t *testing.T, what string, isTrue func() bool) {
-	t.Helper()
-	for began := time.Now(); !isTrue(); time.Sleep(100 * time.Millisecond) {
-		if time.Since(began) > patience {
-			t.Fatalf("waited %v in vain until %s", patience, what)
-		}
-	}
 }
