@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/client/share"
 	"example.com/raftactor/internal/group"
 	"example.com/raftactor/internal/member"
 )
@@ -18,9 +19,22 @@ type local struct {
 	machine *Machine
 	// others reads from the other members, which may have commands that this state machine lacks.
 	others *reader
+	// reads shares the request that waits until the member has caught up. The reply is the member's
+	// index.
+	reads share.Queue[struct{}, *ask, raft.Index]
+	// localAsks sends nothing, because its asks need no request. They share only a goroutine.
+	localAsks share.Queue[struct{}, *ask, struct{}]
 	// hasCaughtUp is true once the member has applied the commands from before its start.
 	hasCaughtUp atomic.Bool
 	isProbing   atomic.Bool
+}
+
+func newLocal(own *member.Member, m *Machine, others *reader) *local {
+	l := &local{member: own, machine: m, others: others}
+	l.reads.Send, l.reads.Deliver = l.sendReady, l.deliverIndex
+	l.reads.Intercept, l.reads.IsEager = own.Client().InterceptSharedRead, true
+	l.localAsks.Deliver, l.localAsks.IsEager = l.deliverLive, true
+	return l
 }
 
 // probe lets the member detect a function that hangs while it holds the state's lock. Reads,
@@ -45,15 +59,33 @@ func (l *local) catchUp(ctx context.Context) (view, error) {
 }
 
 // ready waits until the member has applied all acknowledged commands.
-func (l *local) ready(ctx context.Context) (present view, err error) {
-	if err := l.checkState(); err != nil {
+func (l *local) ready(ctx context.Context) (view, error) {
+	err := l.checkState()
+	if err != nil {
 		return view{}, fmt.Errorf("raftactor: reading: %w", err)
 	}
-	if present.Index, err = l.member.Ready(ctx); err != nil {
+	var index raft.Index
+	defer l.reads.Exit()
+	if l.reads.Enter(ctx) {
+		index, _, err = l.reads.Share(ctx, struct{}{})
+	}
+	if index == 0 && err == nil {
+		index, err = l.member.Ready(ctx)
+	}
+	if err != nil {
 		return view{}, l.member.Explain(err)
 	}
-	present.live = l.machine.state
-	return present, nil
+	return l.viewAt(index), nil
+}
+
+func (l *local) sendReady(r *share.Request, _ []struct{}) raft.Index {
+	index, _ := l.member.ReadyShared(r)
+	return index
+}
+
+// viewAt returns the member's state, which has reached an index.
+func (l *local) viewAt(index raft.Index) view {
+	return view{Index: index, live: l.machine.state}
 }
 
 // checkState fails a read at once if the member has diverged from its quorum. The member would

@@ -80,19 +80,3 @@ func TestAuthorizeSeesEachLocalQuery(t *testing.T) {
 		})
 	})
 }
-
-// A member of 0.11 rejects local batches, and answers the others.
-func TestARejectedLocalBatchPausesOnlyLocalBatches(t *testing.T) {
-	simulate(t, func(f *fixture) {
-		f.deniesBatches.Store(true)
-		f.crowd(f.queryLocal(0))
-		f.deniesBatches.Store(false)
-		f.batches.Store(0)
-		if f.crowd(f.queryLocal(0)); f.batches.Load() != 0 {
-			f.Errorf("got %d local batches after a rejection, want none", f.batches.Load())
-		}
-		if f.crowd(f.query); f.batches.Load() == 0 {
-			f.Error("got no batch of linearizable queries")
-		}
-	})
-}

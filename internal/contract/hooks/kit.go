@@ -52,8 +52,8 @@ type ClientKit interface {
 	Run(Request) (machine.Result, error)
 	// Start starts an ordered command.
 	Start(Request) error
-	// OnSharedRead returns the error with which the kit fails a read that is about to share a
-	// request, or nil.
+	// OnSharedRead returns the error with which the kit fails a read that shares a request, or
+	// nil.
 	OnSharedRead(context.Context) error
 }
 

@@ -11,7 +11,7 @@ const (
 	// tag is the prefix of a batch. A raftactor.Value reads it as a kind of request.
 	tag = "\x00value\x00\x01b"
 	// localTag is the prefix of a batch of local reads. It begins like each local read, so a member
-	// rejects the batch while it replays its log. A member of 0.11 always rejects it.
+	// rejects the batch while it replays its log.
 	localTag = "\x00value\x00\x01lb"
 )
 
