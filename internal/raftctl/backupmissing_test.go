@@ -73,6 +73,23 @@ func TestABackupNamesAClosedGroupAndHasTheOthers(t *testing.T) {
 	})
 }
 
+func TestAStoredBackupNamesTheProcessesThatReportedNoClosedGroups(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		p := simtest.Of(t).Processes(1)[0]
+		openFilled(t, "ann", p)
+		backup := backupCopy{t, backUpAt(t, p, exitOK, "1 group")}
+		const listName = "00-contents.json"
+		fields := backup.read(listName)[len("{"):]
+		backup.write(listName, append([]byte(`{"unchecked":["db2:7000"],`), fields...))
+
+		const want = "stored but not open at db2:7000 are missing"
+		timed(t, exitOK, want, "verify", backup.dir)
+		restored := t.TempDir()
+		timed(t, exitOK, want, "restore", "--all", backup.dir, restored)
+		expectStored(t, restored, "ann")
+	})
+}
+
 func TestABackupFindsAClosedGroupInAnyStore(t *testing.T) {
 	for name, configure := range map[string]func(t *testing.T, ann, bob *raftactor.Options){
 		"another Dir": func(t *testing.T, _, bob *raftactor.Options) { bob.Dir = t.TempDir() },

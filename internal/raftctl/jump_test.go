@@ -60,12 +60,12 @@ var successors = map[string]func(t *testing.T, backup, copy string) (dir string)
 	"recovery": func(t *testing.T, _, copy string) string {
 		dir := t.TempDir()
 		must(t, os.CopyFS(dir, os.DirFS(copy)))
-		expectOutput(t, exitOK, "0.11 does not jump", "recover", "--all", dir, "--yes", "--force")
+		expectOutput(t, exitOK, "the indices jump", "recover", "--all", dir, "--yes", "--force")
 		return dir
 	},
 	"salvage": func(t *testing.T, _, copy string) string {
 		dir := t.TempDir()
-		expectOutput(t, exitOK, "0.11 does not jump", "recover", "--all", copy, "--yes",
+		expectOutput(t, exitOK, "the indices jump", "recover", "--all", copy, "--yes",
 			"--into", dir)
 		return dir
 	},

@@ -16,7 +16,6 @@ import (
 type Verify struct {
 	File string `arg:"" help:"Backup, also in gzip, a directory of them, or - for standard input."`
 
-	// Scripts set the variable, because a raftctl of 0.11 would reject the flag.
 	AllowMissing bool `env:"RAFTCTL_ALLOW_MISSING" help:"Accept groups that are named as missing."`
 }
 

@@ -58,10 +58,7 @@ func (p *Processes) leftBy(address string) (left []Sighting) {
 	ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
 	defer cancel()
 	list, _ := group.ListScopeAt(ctx, p.System, address, raftpb.ListGroups_LEFT)
-	if list.GetScope() != raftpb.ListGroups_LEFT {
-		return nil
-	}
-	for k, name := range list.Names {
+	for k, name := range list.GetNames() {
 		left = append(left, Sighting{name, address, list.Groups[k].GroupId, true})
 	}
 	return left

@@ -19,7 +19,7 @@ import (
 
 // jumpNote follows the result of a recovery or a salvage.
 const jumpNote = "At the first start, the program takes a snapshot by which the indices jump, so " +
-	"that none is issued twice. A program with raftactor 0.11 does not jump."
+	"that none is issued twice."
 
 // Recover is the command "recover".
 type Recover struct {

@@ -28,9 +28,9 @@ func TestTheStatusNamesTheReleaseOfEachMember(t *testing.T) {
 
 func TestTheStatusRefusesAMemberBeforeTheLastReleaseAtOnce(t *testing.T) {
 	for release, want := range map[string]string{
-		"0.11":    "<nil>",
+		"0.12":    "<nil>",
 		"1.0":     "<nil>",
-		"0.10":    "member 3 at db3 runs raftactor 0.10, which cannot run beside",
+		"0.11":    "member 3 at db3 runs raftactor 0.11, which cannot run beside",
 		"0.5-dev": "member 3 at db3 runs raftactor 0.5-dev, which cannot run beside",
 		"":        "member 3 at db3 runs raftactor 0.4 or earlier, which cannot run beside",
 	} {
