@@ -34,21 +34,12 @@ func (c *Snapshot) Run(out *print.Printer) error {
 			return c.takeAll(out, p, at)
 		})
 	}
-	one := dial.OneGroup{Connection: c.Connection, Group: c.Group}
-	return one.Change(func(client *dial.GroupClient) error {
-		member, status, err := client.First(func(*raft.Status) error { return nil })
+	return c.Connect(func(p *dial.Processes) error {
+		at, err := p.ChooseGroup(c.Group)
 		if err != nil {
 			return err
 		}
-		index, err := client.TakeSnapshot(client.Ctx, member)
-		switch {
-		case err != nil:
-		case c.JSON:
-			out.Line(print.SnapshotJSON, status.Id, index)
-		default:
-			out.Line("member %d has a snapshot of all commands up to index %d", status.Id, index)
-		}
-		return err
+		return c.take(out, p, c.Group, at...)
 	})
 }
 
@@ -63,7 +54,7 @@ func (c *Snapshot) takeAll(out *print.Printer, p *dial.Processes, address string
 	for k, name := range list.Names {
 		if list.Groups[k].Failure != "" {
 			out.Note("group %q: the member has failed, and takes no snapshot", name)
-		} else if err := c.takeOne(out, p, name, address); err == nil {
+		} else if err := c.take(out, p, name, address); err == nil {
 			taken++
 		} else if !errors.Is(err, raft.ErrStopped) || !hasClosed(p, name, address) {
 			out.Note("group %q: %v", name, err)
@@ -81,19 +72,27 @@ func (c *Snapshot) takeAll(out *print.Printer, p *dial.Processes, address string
 	return nil
 }
 
-// takeOne is the step of takeAll for one group.
-func (c *Snapshot) takeOne(out *print.Printer, p *dial.Processes, name, address string) error {
-	client, release := p.Client(name, []string{address})
+// take makes the first member of a group that answers at the addresses take a snapshot.
+func (c *Snapshot) take(out *print.Printer, p *dial.Processes, name string, at ...string) error {
+	client, release := p.Client(name, at)
 	defer release()
 	member, status, err := client.First(func(*raft.Status) error { return nil })
 	if err != nil {
 		return err
 	}
 	index, err := client.TakeSnapshot(client.Ctx, member)
-	if err == nil && c.JSON {
-		out.Line(`{"group":%q,"member":%d,"index":%d}`, name, status.Id, index)
+	if err != nil {
+		return err
 	}
-	return err
+	switch {
+	case c.JSON && c.All:
+		out.Line(print.GroupSnapshotJSON, name, status.Id, index)
+	case c.JSON:
+		out.Line(print.SnapshotJSON, status.Id, index)
+	case !c.All:
+		out.Line("member %d has a snapshot of all commands up to index %d", status.Id, index)
+	}
+	return nil
 }
 
 // hasClosed reports whether a process no longer lists a group, as after the move of a partition.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -109,8 +108,6 @@ func (c *Recover) lockAndRecover(out *print.Printer) (err error) {
 		return err
 	case c.Into != "":
 		return CreateIn(out, c.Into, func() error { return c.salvage(out, all) })
-	case c.All:
-		return c.recoverAll(out, stores, all, unlock)
 	}
 	return c.recoverInPlace(out, stores, all, unlock)
 }
@@ -140,80 +137,40 @@ func isSame(a, b string) bool {
 	return os.SameFile(first, second)
 }
 
-// recoverInPlace recovers one group from the newest log in the locked stores.
+// recoverInPlace recovers the selected groups, each from its newest log in the locked stores. One
+// group and --all differ only in how they choose and report the plans.
 func (c *Recover) recoverInPlace(
 	out *print.Printer, stores []*persist.Inspection, all inventory, unlock func() error,
 ) error {
-	var survivors []rescue.Survivor
-	for _, store := range stores {
-		found, err := c.survivorsIn(store, all)
-		if err != nil {
-			return err
-		}
-		survivors = append(survivors, found...)
+	choose, conclude := c.choosePlans, c.concludeRecoveries
+	if !c.All {
+		choose, conclude = c.choosePlan, concludeRecovery
 	}
-	plan, err := planRecovery(survivors)
-	if err != nil {
-		return err
-	}
-	fates, err := c.askGroups(out, plan)
-	if err != nil {
-		return err
-	}
-	if fate := fates[c.Group]; fate.Leader != nil {
-		return fmt.Errorf("the group %q %s: %s", c.Group, describeWorking(fate), rejoinAdvice)
-	}
-	describePlan(out, plan)
-	newest := plan.newest()
-	if newer := all[c.Group].describeNewer(newest); newer != "" {
-		out.Line("%s.", newer)
-	}
-	if others := all.namesBesides(c.Group); len(others) > 0 {
-		out.Line("The directories have %s, which this command does not recover: %s. To recover "+
-			"all groups, use --all.", print.Count(len(others), "other group"),
-			print.FirstNames(others))
+	plans, failure := choose(out, stores, all)
+	if len(plans) == 0 {
+		return failure
 	}
 	describeUncheckedGroups(out)
-	if c.Yes && plan.hasMajority() && !c.Force {
+	if c.Yes && !c.Force && slices.ContainsFunc(plans, recoveryPlan.hasMajority) {
 		return errors.New("a quorum survived: use --force to bootstrap a new group all the same")
 	}
-	deleted, err := c.executeIfConfirmed(out, []recoveryPlan{plan}, unlock)
-	if err != nil || !c.Yes {
+	if err := c.checkSpace(out); err != nil {
 		return err
 	}
-	for _, other := range deleted {
-		out.Line("The old member %d is deleted from %s.", other.ID, other.Dir)
-	}
-	out.Line("Member %d is the only member of the new group.\n"+jumpNote+"\n\n"+NextSteps+
-		"\n1. Start member %d as before.", newest.ID, newest.ID)
-	DescribeJoining(out, newest.ID, newest.Configuration)
-	return nil
-}
-
-// survivorsIn returns the members of the group in a directory.
-func (c *Recover) survivorsIn(
-	store *persist.Inspection, all inventory,
-) (found []rescue.Survivor, err error) {
-	if err := checkIntact(store); err != nil {
-		return nil, err
-	}
-	// A repair may leave no member of the group, or none at all.
-	isKnown := len(store.Members) == 0 || all[c.Group] != nil && len(all[c.Group].former) > 0
-	for _, m := range store.Members {
-		isKnown = isKnown || m.Group == c.Group
-		if m.Group == c.Group && rescue.HasEntries(m) {
-			found = append(found, rescue.Survivor{MemberInfo: m, Dir: store.Dir})
+	if !c.Yes {
+		if !c.All {
+			out.Line("")
 		}
+		out.Line("Nothing has been changed. If the other members are lost for good, repeat the " +
+			"command with --yes.")
+		return failure
 	}
-	switch {
-	case !isKnown:
-		return nil, unknownGroup(store, c.Group)
-	case len(found) == 0:
-		return nil, fmt.Errorf("%s has no entries of the group %q: leave it out; after a repair, "+
-			"name its former files %s instead, and add --into NEW-DIR", store.Dir, c.Group,
-			filepath.Join(store.Dir, "old-NUMBER"))
+	deleted, err := c.execute(out, plans, unlock)
+	if err != nil {
+		return err
 	}
-	return found, nil
+	conclude(out, plans, deleted)
+	return failure
 }
 
 func checkIntact(store *persist.Inspection) error {
@@ -222,34 +179,6 @@ func checkIntact(store *persist.Inspection) error {
 	}
 	return fmt.Errorf("%s is corrupted: add --into NEW-DIR to salvage its intact parts, or leave "+
 		"it out", store.Dir)
-}
-
-// describePlan prints the survivors of one group, and the missing entries.
-func describePlan(out *print.Printer, plan recoveryPlan) {
-	lines := [][]string{
-		{"MEMBER", "LAST INDEX", "LAST TERM", "LAST COMMIT", "LAST WRITE", "DIRECTORY"},
-	}
-	for _, s := range plan.survivors {
-		lines = append(lines, []string{
-			s.String(), fmt.Sprint(s.Last), fmt.Sprint(s.LastTerm), fmt.Sprint(s.Commit),
-			lastWrite(s.Time), s.Dir,
-		})
-	}
-	out.Table(lines)
-	newest := plan.newest()
-	out.Line("\nThe group has %s, of which %d survived.", print.Count(plan.voters, "voter"),
-		plan.surviving)
-	if plan.hasMajority() {
-		out.Line("That is a quorum: just start these members, and the group continues.")
-		out.Line("Only if they report SUPERSEDED or elect no leader, recover them with --force.")
-	}
-	out.Line("Member %d has the newest log, and becomes the only member of a new group.", newest.ID)
-	out.Line("Entries after %d are missing, if the lost members have acknowledged any.",
-		newest.Last)
-	if newest.Commit < newest.Last {
-		out.Line("Entries %d to %d are kept, although they may never have been acknowledged.",
-			newest.Commit+1, newest.Last)
-	}
 }
 
 // lastWrite describes the time of a log entry. Entries in the format of early releases store no

@@ -11,25 +11,26 @@ import (
 	"example.com/raftactor/persist"
 )
 
-// recoverAll recovers each group without a majority in the locked stores.
-func (c *Recover) recoverAll(
-	out *print.Printer, stores []*persist.Inspection, all inventory, unlock func() error,
-) error {
+// choosePlans prints a line for each group, and returns the plans for the groups without a quorum.
+// An error beside plans counts the groups that cannot be recovered.
+func (c *Recover) choosePlans(
+	out *print.Printer, stores []*persist.Inspection, all inventory,
+) ([]recoveryPlan, error) {
 	for _, store := range stores {
 		if err := checkIntact(store); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if err := c.warnOfUnnamed(out); err != nil {
-		return err
+		return nil, err
 	}
 	if len(all) == 0 {
-		return errors.New("the directories have no entries of any group; after a repair, name " +
-			"their former files old-NUMBER instead, and add --into NEW-DIR")
+		return nil, errors.New("the directories have no entries of any group; after a repair, " +
+			"name their former files old-NUMBER instead, and add --into NEW-DIR")
 	}
 	fates, err := c.askGroups(out, all.plans()...)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	plans, failures := c.planAll(out, all, fates)
 	working := 0
@@ -41,21 +42,13 @@ func (c *Recover) recoverAll(
 	isLost := func(plan recoveryPlan) bool { return !fates[plan.newest().Group].IsDeleted }
 	switch {
 	case working > 0 && !slices.ContainsFunc(plans, isLost):
-		return errors.Join(checkFailures(failures), fmt.Errorf("other processes still serve %s: %s",
-			print.Count(working, "group"), rejoinAdvice))
+		return nil, errors.Join(checkFailures(failures),
+			fmt.Errorf("other processes still serve %s: %s", print.Count(working, "group"),
+				rejoinAdvice))
 	case len(plans) == 0:
 		out.Line("Nothing has been changed.")
-		return checkFailures(failures)
 	}
-	describeUncheckedGroups(out)
-	deleted, err := c.executeIfConfirmed(out, plans, unlock)
-	if err != nil {
-		return err
-	}
-	if c.Yes {
-		c.describeRecovered(out, len(plans), len(deleted))
-	}
-	return checkFailures(failures)
+	return plans, checkFailures(failures)
 }
 
 // warnOfUnnamed warns if the files that a repair has moved aside contain entries of a group whose
@@ -132,10 +125,13 @@ func (c *Recover) planAll(
 	return plans, failures
 }
 
-// describeRecovered prints the next steps after the recovery of all groups.
-func (c *Recover) describeRecovered(out *print.Printer, groups, deleted int) {
+// concludeRecoveries prints the next steps after the recovery of all groups.
+func (c *Recover) concludeRecoveries(
+	out *print.Printer, plans []recoveryPlan, deleted []rescue.Survivor,
+) {
 	out.Line("Recovered: %s. Old members deleted: %d.\n"+jumpNote+"\n\n"+NextSteps+
-		"\n1. Start the processes of these directories.", print.Count(groups, "group"), deleted)
+		"\n1. Start the processes of these directories.", print.Count(len(plans), "group"),
+		len(deleted))
 	if len(c.Dirs) > 1 {
 		out.Line("   Each group is now in only one of them. First add the others' addresses to " +
 			"the Options.Join of each, unless its Options.Founders has them. Without Founders, " +

@@ -45,25 +45,6 @@ func (p recoveryPlan) newest() rescue.Survivor { return p.survivors[0] }
 
 func (p recoveryPlan) hasMajority() bool { return p.surviving > p.voters/2 }
 
-// executeIfConfirmed checks the disk space, and then calls execute. Without --yes, it changes
-// nothing.
-func (c *Recover) executeIfConfirmed(
-	out *print.Printer, plans []recoveryPlan, unlock func() error,
-) (deleted []rescue.Survivor, err error) {
-	if err := c.checkSpace(out); err != nil {
-		return nil, err
-	}
-	if c.Yes {
-		return c.execute(out, plans, unlock)
-	}
-	if !c.All {
-		out.Line("")
-	}
-	out.Line("Nothing has been changed. If the other members are lost for good, repeat the " +
-		"command with --yes.")
-	return nil, nil
-}
-
 // execute carries out plans in the locked stores, and returns the deleted members. It bootstraps
 // all new groups before it deletes a member, so that a failure loses no log.
 func (c *Recover) execute(

@@ -25,8 +25,12 @@ func Count[N int | int64](n N, noun string) string {
 	}
 }
 
-// SnapshotJSON is the result of a snapshot or a backup, for scripts.
-const SnapshotJSON = `{"member":%d,"index":%d}`
+// These formats give the result of a snapshot or a backup to scripts: for one group, and for each
+// group of --all.
+const (
+	SnapshotJSON      = `{"member":%d,"index":%d}`
+	GroupSnapshotJSON = `{"group":%q,"member":%d,"index":%d}`
+)
 
 // namedGroupsMax limits the number of group names that one warning lists.
 const namedGroupsMax = 20
