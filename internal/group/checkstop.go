@@ -22,7 +22,7 @@ func CheckStop(
 	if deadline, ok := ctx.Deadline(); ok {
 		request.TimeoutMs = max(time.Until(deadline).Milliseconds(), 1)
 	}
-	to := memberOf(leader.Group, leader, leader.Id)
-	reply, err := askActor[*raftpb.StopChecked](ctx, system, to, errNoLeader, request)
+	to := leaderAt(system, memberOf(leader.Group, leader, leader.Id))
+	reply, err := to.ask[*raftpb.StopChecked](ctx, request)
 	return reply.GetLack(), err
 }

@@ -44,7 +44,7 @@ func (g *Group) FindsTombstone(
 func (g *Group) hasTombstone(
 	ctx context.Context, address string, groupID, incarnation uint64,
 ) bool {
-	reply, _ := ask[*raftpb.Deletion](ctx, g.system, g.routes.To(address),
+	reply, _ := agentAt(g.system, g.routes.To(address)).ask[*raftpb.Deletion](ctx,
 		&raftpb.GetDeletion{Group: g.cfg.Name, GroupId: groupID, Incarnation: incarnation})
 	return reply.GetDeleted()
 }
