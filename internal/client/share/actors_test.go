@@ -169,6 +169,27 @@ func TestTheActorsOfAClientGetTheirOwnCopiesAndCursors(t *testing.T) {
 	})
 }
 
+// A request to a member in the client's own actor system does not confirm the group's ID.
+func TestTheActorsOfAClientBesideAMemberGetItsCursor(t *testing.T) {
+	simulate(t, func(f *fixture) {
+		p := f.processes[1]
+		p.SetLink(simtest.Link{Delay: 2 * time.Millisecond})
+		f.client = f.closing(raftactor.Connect(p.System, "g", p.Address,
+			raftactor.Options{Insecure: true}, resize))
+		f.must(f.read(f.Context(), 0)) // the state is small
+		_, want, err := plus.GetWithCursor(f.Context(), f.members[0], 0)
+		f.must(err)
+		f.newAsker(p, f.client).begin(func(ctx actor.Context, _ int, done func(error)) {
+			f.client.AskRead(ctx, func(_ *string, err error) {
+				if cursor, _ := f.client.Cursor(ctx); cursor != want {
+					f.Errorf("got the cursor %q, want %q", cursor, want)
+				}
+				done(err)
+			})
+		})()
+	})
+}
+
 func TestWithoutAMajorityOnlyAnActorsLocalReadsSucceed(t *testing.T) {
 	forEachPlace(t, func(a *asker) {
 		a.expect(localAsks, 0)()
