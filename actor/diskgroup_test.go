@@ -88,7 +88,7 @@ func (g *diskGroup) spawn(id raft.ID, founders ...raft.Member) {
 func (g *diskGroup) config(id raft.ID, store raft.Store, founders ...raft.Member) raft.Config {
 	cfg := raft.Config{
 		Group: "g", ID: id, Members: founders, Store: store, Transport: g.transport, Logger: hclog.NewNullLogger(),
-		Limits: raft.Limits{TickInterval: 10 * time.Millisecond, HeartbeatInterval: 20 * time.Millisecond, ElectionTimeout: 200 * time.Millisecond},
+		TickInterval: 10 * time.Millisecond, HeartbeatInterval: 20 * time.Millisecond, ElectionTimeout: 200 * time.Millisecond,
 	}
 	if g.configure != nil {
 		g.configure(&cfg)

@@ -46,12 +46,12 @@ func ExampleClient_Applied() {
 func ExampleCompactedError() {
 	system := newSystem()
 	member, err := raft.Spawn(system.Root, raft.Config{
-		Group:     "counter",
-		ID:        1,
-		Members:   []raft.Member{{ID: 1}},
-		Store:     raft.NewMemoryStore(),
-		Transport: raft.NewMemoryTransport(),
-		Limits:    raft.Limits{RetainEntries: -1}, // a snapshot leaves nothing of the log
+		Group:         "counter",
+		ID:            1,
+		Members:       []raft.Member{{ID: 1}},
+		Store:         raft.NewMemoryStore(),
+		Transport:     raft.NewMemoryTransport(),
+		RetainEntries: -1, // a snapshot leaves nothing of the log
 	}, func() raft.Machine { return &counter{} })
 	if err != nil {
 		log.Fatal(err)

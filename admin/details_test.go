@@ -41,7 +41,7 @@ func wantDetailsOnlyWithPermission(t *testing.T, g admin.Group, kind string, sho
 	}
 	for _, o := range []admin.Options{{}, {Authorize: butDetails}} {
 		url := serve(t, o, g)
-		for _, path := range strings.Fields("status events groups groups/events livez readyz") {
+		for path := range strings.FieldsSeq("status events groups groups/events livez readyz") {
 			if body := readFor(t, url+path); strings.Contains(body, personal) {
 				t.Errorf("got the data from /%s: %.500s", path, body)
 			}

@@ -54,7 +54,7 @@ func (p *pump) step(id ID, event Event) {
 		case *SendSnapshot:
 			p.queue = append(p.queue, Clone(a.Message))
 		case *AcceptSnapshot:
-			accepted = append(accepted, cloned(*a.Message))
+			accepted = append(accepted, new(*a.Message))
 		}
 	}
 	if sync != 0 {

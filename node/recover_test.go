@@ -117,9 +117,10 @@ func TestStrangersDoNotLearnTheGroupID(t *testing.T) {
 	c.Elect(1)
 	c.Run(4)
 	for _, guess := range []node.GroupID{0, 123} {
-		c.Step(2, &node.Receive{Message: &node.Heartbeat{Round: 1, Header: node.Header{
-			From: 99, To: 2, FromIncarnation: 5, FromStart: 5, Term: 9, Group: guess,
-		}}})
+		c.Step(2, &node.Receive{Message: &node.Heartbeat{
+			Round: 1,
+			From:  99, To: 2, FromIncarnation: 5, FromStart: 5, Term: 9, Group: guess,
+		}})
 	}
 	if id := c.Member(2).Node().Status().Group; len(replies) != 1 || replies[0] == id || replies[0] == 123 {
 		t.Errorf("got replies with the ids %x, want one that is neither %x nor the guess", replies, id)

@@ -4,7 +4,7 @@ import "testing"
 
 // unsent is the report about the entries to member 2 after an index.
 func unsent(term Term, prev Index) *Unsent {
-	return &Unsent{Message: &AppendEntries{Header: Header{To: 2, Term: term}, PrevIndex: prev}}
+	return &Unsent{Message: &AppendEntries{To: 2, Term: term, PrevIndex: prev}}
 }
 
 func TestUnsentEntriesFollowWhenHalfOfTheOthersHaveArrived(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 // filled that segment, only this entry keeps it from being released.
 func TestTheOldestSegmentMayFollowTheCopies(t *testing.T) {
 	in := func(number uint64) position { return position{segment: &logSegment{number: number}} }
-	s := &state{logState: logState{last: 3}, copies: copies{next: 1, last: 2}}
+	s := &state{last: 3, copies: copies{next: 1, last: 2}}
 	for i, number := range []uint64{1, 1, 2} {
 		s.entries.append(node.Index(i+1), 1, in(number), 1)
 	}

@@ -71,11 +71,11 @@ func TestInspectionOfASoundStore(t *testing.T) {
 	}
 	a, b := i.Members[0], i.Members[1]
 	a.Incarnation, b.Incarnation, a.Bytes, b.Bytes = 0, 0, 0, 0
-	if want := (MemberInfo{MemberName: MemberName{Group: "a", ID: 1}, Term: 4, Vote: 2, First: 1, Last: 20, LastTerm: 4, Time: time.Unix(0, timeOf(20, 4))}); !reflect.DeepEqual(a, want) {
+	if want := (MemberInfo{Group: "a", ID: 1, Term: 4, Vote: 2, First: 1, Last: 20, LastTerm: 4, Time: time.Unix(0, timeOf(20, 4))}); !reflect.DeepEqual(a, want) {
 		t.Errorf("got %+v, want %+v", a, want)
 	}
 	want := MemberInfo{
-		MemberName: MemberName{Group: "b", ID: 7}, Term: 9, First: 13, Last: 18, LastTerm: 9, Time: time.Unix(0, timeOf(20, 9)),
+		Group: "b", ID: 7, Term: 9, First: 13, Last: 18, LastTerm: 9, Time: time.Unix(0, timeOf(20, 9)),
 		Configuration: node.Voters(7), Snapshot: 15, SnapshotFile: b.SnapshotFile,
 	}
 	if !reflect.DeepEqual(b, want) {

@@ -118,8 +118,10 @@ func (g *earlyGroup) start() {
 			persist.Options{Logger: hclog.NewNullLogger(), SegmentBytes: 256 << 10})
 		g.must(err)
 		g.stores = append(g.stores, store)
-		cfg := raft.Config{Group: "journal", ID: id, Store: store, Transport: g.transport}
-		cfg.DiskStallTimeout = time.Minute
+		cfg := raft.Config{
+			Group: "journal", ID: id, Store: store, Transport: g.transport,
+			DiskStallTimeout: time.Minute,
+		}
 		for founder := raft.ID(1); founder <= g.Founders && id <= g.Founders; founder++ {
 			cfg.Members = append(cfg.Members, raft.Member{ID: founder})
 		}

@@ -242,7 +242,7 @@ func (v *slowVolume) Rename(old, new string) error {
 
 func TestASnapshotLeavesTheRoomOfEntriesThatAreBeingCopied(t *testing.T) {
 	opts := quiet()
-	volume := &slowVolume{smallVolume: smallVolume{bytes: 20 * opts.SegmentBytes}}
+	volume := &slowVolume{bytes: 20 * opts.SegmentBytes}
 	opts.fs = volume
 	s := mustOpen(t, t.TempDir(), opts)
 	defer s.Close()

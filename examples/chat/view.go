@@ -51,21 +51,23 @@ func (s *screen) wrap() {
 
 // View implements [tea.Model].
 func (s *screen) View() string {
-	bar := "members"
+	var bar strings.Builder
+	bar.WriteString("members")
 	for _, m := range s.status.Members {
-		switch bar += fmt.Sprint(" ", m.Id); {
+		fmt.Fprint(&bar, " ", m.Id)
+		switch {
 		case m.Id == s.status.Leader:
-			bar += " (leader)"
+			bar.WriteString(" (leader)")
 		case m.Contact == raft.MemberInfo_UNREACHABLE:
-			bar += " (unreachable)"
+			bar.WriteString(" (unreachable)")
 		}
 	}
-	bar += fmt.Sprint(" · term ", s.status.Term)
+	fmt.Fprint(&bar, " · term ", s.status.Term)
 	if len(s.outbox) > 0 {
-		bar += fmt.Sprint(" · sending ", len(s.outbox))
+		fmt.Fprint(&bar, " · sending ", len(s.outbox))
 	}
 	style := lipgloss.NewStyle().Reverse(true).Inline(true).Width(s.view.Width).MaxWidth(s.view.Width)
-	return s.view.View() + "\n" + style.Render(bar) + "\n" + s.input.View()
+	return s.view.View() + "\n" + style.Render(bar.String()) + "\n" + s.input.View()
 }
 
 // printable replaces characters that could control the terminal, or reorder what it shows.

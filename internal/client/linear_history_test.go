@@ -108,7 +108,7 @@ func longest(operations []porcupine.Operation) string {
 // past is an operation that a client was told the result of.
 func past(call, end int64, verb, value, result string) *operation {
 	return &operation{
-		command: command{verb: verb, key: "k", value: value}, call: call, end: end, fate: answered, result: result,
+		verb: verb, key: "k", value: value, call: call, end: end, fate: answered, result: result,
 	}
 }
 
@@ -121,7 +121,7 @@ func swapped(call, end int64, expected, value, result string) *operation {
 
 // vague is one whose fate the client does not know.
 func vague(call int64, verb, value string) *operation {
-	return &operation{command: command{verb: verb, key: "k", value: value}, call: call, end: math.MaxInt64, fate: unknown}
+	return &operation{verb: verb, key: "k", value: value, call: call, end: math.MaxInt64, fate: unknown}
 }
 
 func TestHistoriesAreToldFromOneAnother(t *testing.T) {

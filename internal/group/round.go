@@ -49,7 +49,7 @@ func newRound(ctx context.Context, ask Ask) *round {
 
 // add records a status that the caller has already.
 func (r *round) add(member *actor.PID, status *raft.Status) {
-	r.requests = append(r.requests, &request{Reply: Reply{Member: member, Status: status}})
+	r.requests = append(r.requests, &request{Member: member, Status: status})
 	r.since = time.Now()
 }
 
@@ -57,7 +57,7 @@ func (r *round) add(member *actor.PID, status *raft.Status) {
 func (r *round) start(members ...*actor.PID) {
 	for _, member := range members {
 		ctx, cancel := context.WithCancel(r.ctx)
-		q := &request{Reply: Reply{Member: member}, isOpen: true, cancel: cancel}
+		q := &request{Member: member, isOpen: true, cancel: cancel}
 		r.requests = append(r.requests, q)
 		if !r.since.IsZero() {
 			r.since = time.Now()

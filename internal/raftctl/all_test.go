@@ -326,10 +326,10 @@ func TestASilentProcessIsAskedOnce(t *testing.T) {
 	must(t, err)
 	defer silent.Close()
 	c := dial.Connection{
-		NewSystem:   newSystem,
-		At:          []string{silent.Addr().String()},
-		Credentials: dial.Credentials{Insecure: true},
-		Timeout:     200 * time.Millisecond,
+		NewSystem: newSystem,
+		At:        []string{silent.Addr().String()},
+		Insecure:  true,
+		Timeout:   200 * time.Millisecond,
 	}
 	must(t, c.Connect(func(p *dial.Processes) error {
 		_, first := p.List(c.At[0])

@@ -205,7 +205,7 @@ func TestTheReasonOfAFailureIsShownEverywhere(t *testing.T) {
 }
 
 func TestMembersAndRaftctlReadTheSameVariables(t *testing.T) {
-	for _, name := range strings.Fields("CERT KEY CA MEMBERS CLIENTS CLUSTER") {
+	for name := range strings.FieldsSeq("CERT KEY CA MEMBERS CLIENTS CLUSTER") {
 		t.Setenv("RAFTACTOR_TLS_"+name, name)
 	}
 	t.Setenv("RAFTACTOR_TLS_SHARED", "true")
@@ -226,7 +226,7 @@ func TestMembersAndRaftctlReadTheSameVariables(t *testing.T) {
 }
 
 func TestAnEmptyVariableCountsAsUnset(t *testing.T) {
-	for _, name := range strings.Fields("INSECURE TLS TLS_CERT TLS_KEY TLS_CA TLS_MEMBERS " +
+	for name := range strings.FieldsSeq("INSECURE TLS TLS_CERT TLS_KEY TLS_CA TLS_MEMBERS " +
 		"TLS_CLIENTS TLS_CLUSTER") {
 		t.Setenv("RAFTACTOR_"+name, "")
 	}
@@ -247,7 +247,7 @@ func TestRaftctlIgnoresWhatMembersIgnoreInAVariable(t *testing.T) {
 			set := func(name, value string) { t.Setenv(name, fmt.Sprintf(form, value)) }
 			set("RAFTCTL_AT", "db1:1,db2:1")
 			set("RAFTACTOR_INSECURE", "")
-			for _, name := range strings.Fields("TLS TLS_CERT TLS_KEY TLS_CA TLS_CLUSTER") {
+			for name := range strings.FieldsSeq("TLS TLS_CERT TLS_KEY TLS_CA TLS_CLUSTER") {
 				set("RAFTACTOR_"+name, name)
 			}
 			set("RAFTACTOR_TLS_MEMBERS", "db* # and no others")

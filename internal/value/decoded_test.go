@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	raft "example.com/raftactor/actor"
-	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/value/codec"
 	"example.com/raftactor/internal/value/result"
 )
@@ -49,10 +48,11 @@ func withStreams(t *testing.T, own Codec) *definition {
 func TestStreamsDecodeACommandAndItsResultOnce(t *testing.T) {
 	count := 0
 	d := withStreams(t, countingCodec{count: &count})
-	r := Record{of: d, Applied: hooks.Applied{
+	r := Record{
+		of:      d,
 		Command: raft.Command{Index: 1, Data: []byte(listJSON)},
 		Result:  result.EncodeValue([]byte(listJSON)),
-	}}
+	}
 	expectDecodings := func(when string, want int) {
 		t.Helper()
 		count = 0

@@ -58,7 +58,7 @@ func runMember(s settings) error {
 	}
 	pid, err := raft.Spawn(system.Root, raft.Config{
 		Group: "list", ID: raft.ID(s.ID), Members: s.Members, Store: store, Transport: transport,
-		Limits:    raft.Limits{SnapshotEntries: 500, RetainEntries: 100}, // outages need snapshots
+		SnapshotEntries: 500, RetainEntries: 100, // outages need snapshots
 		OnFailure: func(err error) { log.Panic(err) },
 	}, func() raft.Machine { return new(list) })
 	if err != nil {

@@ -80,7 +80,7 @@ func startServed(t *testing.T, size int, options ...remote.ConfigOption) *served
 		pid, err := raft.Spawn(h.system.Root, raft.Config{
 			Group: "g", ID: members[k].ID, Members: members, Store: raft.NewMemoryStore(),
 			Transport: h.startTransport(t), Logger: hclog.NewNullLogger(),
-			Limits: raft.Limits{CommandBytesMax: 8 << 20},
+			CommandBytesMax: 8 << 20,
 		}, func() raft.Machine { return sizer{} })
 		check(t, err)
 		t.Cleanup(func() { _ = h.system.Root.StopFuture(pid).Wait() })

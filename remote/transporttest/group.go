@@ -65,9 +65,7 @@ func spawn(t *testing.T, s Subject, id raft.ID, founders int) member {
 		Group: "g", ID: id, Store: raft.NewMemoryStore(), Transport: at.Transport,
 		// The timeouts are long, so that a busy host causes no election, which would fail the requests in
 		// flight.
-		Limits: raft.Limits{
-			RetainEntries: -1, RequestTimeout: patience, ElectionTimeout: 2 * time.Second,
-		},
+		RetainEntries: -1, RequestTimeout: patience, ElectionTimeout: 2 * time.Second,
 	}
 	for k, founder := range s.Endpoints[:founders] {
 		cfg.Members = append(cfg.Members, raft.Member{ID: raft.ID(k + 1), Address: founder.Address})

@@ -103,9 +103,9 @@ type limitedTransport struct{ node.Transport }
 func (limitedTransport) CommandBytesMax() int { return 1000 }
 
 func TestValidateNamesAllFaultsAtOnce(t *testing.T) {
-	err := config.Config{Limits: config.Limits{
+	err := config.Config{
 		HeartbeatInterval: time.Minute, PendingMax: -1, CommandBytesMax: -1, PeerBytesMax: -1,
-	}}.Validate()
+	}.Validate()
 	for _, text := range []string{
 		"Group", "invalid ID 0", "Store", "Transport", "HeartbeatInterval", "PendingMax", "CommandBytesMax", "PeerBytesMax",
 	} {
@@ -162,7 +162,7 @@ func (brokenStore) Open(string, node.ID) (node.Storage, error) { return nil, act
 // The default of the one follows from the other, and is no fault of its own.
 func TestAnElectionTimeoutThatIsTooLongIsOneFault(t *testing.T) {
 	err := config.Config{
-		Group: "g", ID: 1, Limits: config.Limits{ElectionTimeout: 1<<63 - 1},
+		Group: "g", ID: 1, ElectionTimeout: 1<<63 - 1,
 	}.Validate()
 	if err == nil || !strings.Contains(err.Error(), "ElectionTicks") || strings.Contains(err.Error(), "DiskStallTimeout") {
 		t.Errorf("got %v, want a fault of ElectionTicks, and none of DiskStallTimeout", err)

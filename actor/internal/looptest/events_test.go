@@ -178,7 +178,7 @@ func TestEventsThatNobodyTakesAreDropped(t *testing.T) {
 			f.Events = append(f.Events, published)
 		}
 	})
-	for changes := 0; changes < async.QueueMax/2+50; changes++ { // two events each
+	for changes := range async.QueueMax/2 + 50 { // two events each
 		change := actortest.AddLearner(7, "")
 		if changes%2 == 1 {
 			change = &raftpb.ChangeMembers{Change: raftpb.ChangeMembers_REMOVE, Id: 7}

@@ -161,7 +161,7 @@ func TestAMemberOnAnOldBackupNamesItsOwnStorage(t *testing.T) {
 	follower := f.Others(leader)[0]
 	term := node.Term(f.Status(leader).Term)
 	deliver(f, &node.Heartbeat{
-		Header: node.Header{From: leader, To: follower, Term: term}, Round: 1,
+		From: leader, To: follower, Term: term, Round: 1,
 	}, func(h *node.Header) {
 		h.ToStart = node.NewStart(99, 1)
 	})
@@ -183,7 +183,7 @@ func TestAPeerOfAnotherGroupIsReportedOnce(t *testing.T) {
 	term := node.Term(f.Status(leader).Term)
 	for range 3 {
 		deliver(f, &node.Heartbeat{
-			Header: node.Header{From: leader, To: follower, Term: term + 1}, Round: 1,
+			From: leader, To: follower, Term: term + 1, Round: 1,
 		}, func(h *node.Header) {
 			h.Group = 12345
 		})
@@ -209,7 +209,7 @@ func TestAPeerOfAnotherGroupIsReportedOnce(t *testing.T) {
 func TestANamesakeIsReportedUntilItFallsSilent(t *testing.T) {
 	f, leader := actortest.NewGroup(t)
 	follower := f.Others(leader)[0]
-	heartbeat := &node.Heartbeat{Header: node.Header{From: leader, To: follower, Group: 12345}}
+	heartbeat := &node.Heartbeat{From: leader, To: follower, Group: 12345}
 	f.Network.Links[actortest.MemberKey{
 		Group: "g", ID: follower,
 	}].Inbox.(hooks.Receiver).Refused(&node.PeerEnvelope{

@@ -100,7 +100,7 @@ func TestLogsKeepTheirForm(t *testing.T) {
 	f.SpawnFounders()
 	f.Apply(f.Elect(), "a")
 	line := regexp.MustCompile(`^\[[A-Z]+\] +raft: [a-z' ]+: group=g member=[123]( [a-z-]+=("[^"]*"|[^" ]+))*$`)
-	for _, text := range strings.Split(strings.TrimSpace(out.String()), "\n") {
+	for text := range strings.SplitSeq(strings.TrimSpace(out.String()), "\n") {
 		if !line.MatchString(text) {
 			t.Errorf("logged %q", text)
 		}

@@ -22,7 +22,7 @@ func TestThePredecessorIsAConflictWhileItSends(t *testing.T) {
 	f.Spawn(1, new(actortest.Journal))
 	f.Elect()
 	for range 3 {
-		deliver(f, &node.Heartbeat{Header: node.Header{From: 2, To: 1, Term: 1}, Round: 1},
+		deliver(f, &node.Heartbeat{From: 2, To: 1, Term: 1, Round: 1},
 			func(h *node.Header) { h.Group = old })
 		f.Pass(int(config.IdleHeartbeatInterval/actortest.Step) + 1)
 		if problemOf(f, 1, raftpb.Problem_GROUP_CONFLICT) == nil {

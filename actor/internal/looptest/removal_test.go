@@ -77,9 +77,9 @@ func TestAMemberWithALeaderIsNotTakenForEmptied(t *testing.T) {
 	f, leader := actortest.NewGroup(t)
 	id, other := f.Others(leader)[0], f.Others(leader)[1]
 	disown := func(term uint64) { // a member reports it once per term
-		heartbeat := &node.Heartbeat{Header: node.Header{
-			From: other, To: id, Term: node.Term(term),
-		}, Round: 1}
+		heartbeat := &node.Heartbeat{
+			From: other, To: id, Term: node.Term(term), Round: 1,
+		}
 		deliver(f, heartbeat, func(h *node.Header) { h.ToIncarnation = 77 })
 	}
 	disown(f.Status(id).Term)

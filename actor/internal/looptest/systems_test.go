@@ -38,10 +38,8 @@ func TestSeveralGroupsInOneActorSystem(t *testing.T) {
 				Group: fmt.Sprint("group-", g), ID: id,
 				Members: []node.Member{{ID: 1}, {ID: 2}, {ID: 3}},
 				Store:   store, Transport: transport, Timer: source, Logger: hclog.NewNullLogger(),
-				Limits: config.Limits{
-					TickInterval: 10 * time.Millisecond, HeartbeatInterval: 20 * time.Millisecond,
-					ElectionTimeout: 200 * time.Millisecond,
-				},
+				TickInterval: 10 * time.Millisecond, HeartbeatInterval: 20 * time.Millisecond,
+				ElectionTimeout: 200 * time.Millisecond,
 			}, actortest.NewCounter)
 			if err != nil {
 				t.Fatal(err)

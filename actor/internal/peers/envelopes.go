@@ -54,7 +54,7 @@ func newEnvelope(to node.ID) *node.PeerEnvelope {
 	e := &struct {
 		node.PeerEnvelope
 		inline [2]node.Message // saves an allocation for the first two messages
-	}{PeerEnvelope: node.PeerEnvelope{To: to}}
+	}{To: to}
 	e.Messages = e.inline[:0]
 	return &e.PeerEnvelope
 }

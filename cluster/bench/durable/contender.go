@@ -71,7 +71,7 @@ func found(t proctest.T, template settings) *contender {
 		c.start(h)
 	}
 	c.client = startNode(settings{
-		Wiring: proctest.Wiring{Founders: c.Founders, Remoting: "127.0.0.1:0"},
+		Founders: c.Founders, Remoting: "127.0.0.1:0",
 	})
 	c.settle()
 	return c

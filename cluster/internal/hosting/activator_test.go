@@ -21,8 +21,8 @@ func TestAReleasedShardDoesNotReturn(t *testing.T) {
 	}
 	held := lease.New(join("first", 1), clock.Now()+time.Hour)
 	act := &Activator{
-		Config: Config{DrainTimeout: 10 * time.Second},
-		state:  &roster.State{}, shards: map[roster.ShardID]*ownedShard{},
+		DrainTimeout: 10 * time.Second,
+		state:        &roster.State{}, shards: map[roster.ShardID]*ownedShard{},
 	}
 	act.SetLease(held)
 	owning := s.CopyAfter(&roster.State{})

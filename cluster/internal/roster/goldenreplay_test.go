@@ -87,7 +87,7 @@ func (l goldenLog) change(c *copies.Catalog, system string) *copies.Change {
 	case kind == 1:
 		return &copies.Change{Report: &copies.ReportChange{
 			Partition: l.draw(partitions), Partitions: partitions,
-			Report:   copies.Report{System: system, GroupID: uint64(l.draw(2)), Voters: sites},
+			System: system, GroupID: uint64(l.draw(2)), Voters: sites,
 			HasEnded: l.draw(3) == 0, IsRival: l.draw(3) == 0,
 		}}
 	}

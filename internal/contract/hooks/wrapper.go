@@ -49,8 +49,7 @@ func wrappedBy(wrapper reflect.Value, kind reflect.Type) (inner reflect.Value) {
 	if wrapper = reflect.Indirect(wrapper); wrapper.Kind() != reflect.Struct {
 		return inner
 	}
-	for k := range wrapper.NumField() {
-		field := wrapper.Field(k)
+	for _, field := range wrapper.Fields() {
 		if !field.Type().Implements(kind) || field.IsZero() && field.Kind() != reflect.Struct {
 			continue
 		}

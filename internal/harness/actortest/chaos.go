@@ -89,8 +89,8 @@ func (c *Chaos) isDue(e *node.PeerEnvelope) bool { return !c.Late[[2]node.ID{e.F
 
 // LikelyLeader is the last that was announced, or otherwise.
 func (c *Chaos) LikelyLeader(otherwise node.ID) node.ID {
-	for k := len(c.Events) - 1; k >= 0; k-- {
-		if e, ok := c.Events[k].(*event.LeaderChanged); ok && e.Leader != 0 {
+	for _, published := range slices.Backward(c.Events) {
+		if e, ok := published.(*event.LeaderChanged); ok && e.Leader != 0 {
 			return e.Leader
 		}
 	}

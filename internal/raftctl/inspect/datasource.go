@@ -55,9 +55,10 @@ func (s *dataSource) check(line *kong.Context) error {
 }
 
 func (s *dataSource) running() dial.ObservedGroup {
-	return dial.ObservedGroup{Group: s.Group, Connection: dial.Connection{
-		At: s.At, Timeout: s.Timeout, Credentials: s.Credentials, NewSystem: s.newSystem,
-	}}
+	return dial.ObservedGroup{
+		Group: s.Group,
+		At:    s.At, Timeout: s.Timeout, Credentials: s.Credentials, NewSystem: s.newSystem,
+	}
 }
 
 // isStore reports whether the path is the directory of a store.

@@ -34,7 +34,7 @@ func TestTheStatusRefusesAMemberBeforeTheLastReleaseAtOnce(t *testing.T) {
 		"0.5-dev": "member 3 at db3 runs raftactor 0.5-dev, which cannot run beside",
 		"":        "member 3 at db3 runs raftactor 0.4 or earlier, which cannot run beside",
 	} {
-		for _, command := range []Show{{}, {JSON: true}, {goal: goal{Wait: true}}} {
+		for _, command := range []Show{{}, {JSON: true}, {Wait: true}} {
 			synctest.Test(t, func(t *testing.T) {
 				client, statuses := fakeGroup("db1")
 				statuses["db3"].Release = release

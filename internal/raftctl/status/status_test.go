@@ -32,7 +32,7 @@ func fakeGroup(at ...string) (*dial.GroupClient, map[string]*raft.Status) {
 	}
 	statuses["db2"].Role = raft.Status_LEADER
 	return &dial.GroupClient{
-		Connection: dial.Connection{At: at, Timeout: 10 * time.Second},
+		At: at, Timeout: 10 * time.Second,
 		AskStatus: func(ctx context.Context, member *actor.PID) (*raft.Status, error) {
 			if statuses[member.Address] == nil {
 				<-ctx.Done()
@@ -106,7 +106,7 @@ func TestStatusWaitsUntilAllAreReady(t *testing.T) {
 				}
 				return status(ctx, member)
 			}
-			err := (&Show{goal: goal{Wait: true}}).print(newPrinter(), client)
+			err := (&Show{Wait: true}).print(newPrinter(), client)
 			if got := fmt.Sprint(time.Since(start), err); got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}

@@ -14,7 +14,7 @@ func TestAReadErrorLeavesTheHealingToTheMajority(t *testing.T) {
 	if err := os.Symlink(dir, dir); err != nil { // the search for members fails, as at a bad sector
 		t.Fatal(err)
 	}
-	member := persist.MemberInfo{MemberName: persist.MemberName{Group: "bank", ID: 2}, Last: 9}
+	member := persist.MemberInfo{Group: "bank", ID: 2, Last: 9}
 	plan := &persist.RepairPlan{Found: &persist.Inspection{
 		Dir: dir, Members: []persist.MemberInfo{member}, Unreadable: []error{syscall.EIO},
 	}}

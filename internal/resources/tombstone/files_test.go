@@ -105,7 +105,7 @@ func TestTheFirstTombstonesShareTheirDirectory(t *testing.T) {
 	afterCrash := dirWith(t, map[string]string{"deleted/" + temporaryPrefix + "1": ""})
 	for _, dir := range []string{t.TempDir(), afterCrash} {
 		var writers sync.WaitGroup
-		for _, name := range strings.Split("abcdefgh", "") {
+		for name := range strings.SplitSeq("abcdefgh", "") {
 			writers.Go(func() {
 				err := Write(dir, name, List{deleted})
 				if _, missing := os.Stat(filepath.Join(dir, Subdir, name)); missing != nil {

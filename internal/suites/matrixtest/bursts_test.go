@@ -78,7 +78,7 @@ func sendBursts(v *counter, sender int) (calls []*call) {
 	var all sync.WaitGroup
 	for round := range burstCount {
 		for range callCount {
-			c := &call{command: command{Number: sender*1e6 + 2*len(calls) + round%2}}
+			c := &call{Number: sender*1e6 + 2*len(calls) + round%2}
 			calls = append(calls, c)
 			timeout := []time.Duration{patience, patience, patience, sec, 20 * ms}[rand.N(5)]
 			ctx, cancel := context.WithTimeout(context.Background(), timeout)

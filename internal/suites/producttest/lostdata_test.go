@@ -173,8 +173,10 @@ func TestAMemberThatCatchesUpIgnoresTheTombstonesOfAPredecessor(t *testing.T) {
 		must(t, values[0].Delete(patient(t)))
 		time.Sleep(time.Second)
 		closeSums(t, values[0], values[1])
-		survivor := rescue.Survivor{Dir: processes[2].Options.Dir}
-		survivor.MemberName = persist.MemberName{Group: "sum", ID: 3}
+		survivor := rescue.Survivor{
+			Dir:        processes[2].Options.Dir,
+			MemberName: persist.MemberName{Group: "sum", ID: 3},
+		}
 		must(t, rescue.Recover([]rescue.Survivor{survivor}, func() {}))
 
 		add(t, reopenSum(t, processes[2]), 0)

@@ -223,7 +223,7 @@ func TestTheReplayOfAnOwnStateMachineIsCompared(t *testing.T) {
 		}{{0, false}, {0, false}, {5, true}, {0, false}} {
 			p.Restart()
 			m, err := raftactor.OpenMachine(p.System, "sum", p.Options, func() raft.Machine {
-				return &tally{tallyState: tallyState{Total: c.start}, disk: &p.disk}
+				return &tally{Total: c.start, disk: &p.disk}
 			})
 			must(t, err)
 			_, err = m.Client().Propose(patient(t), []byte("1"))

@@ -18,8 +18,10 @@ import (
 
 // recover makes a stopped member the only one of a new group.
 func (f *fleet) recover(k int) {
-	survivor := rescue.Survivor{Dir: f.options[k].Dir}
-	survivor.MemberName = persist.MemberName{Group: "sum", ID: raft.ID(f.options[k].ID)}
+	survivor := rescue.Survivor{
+		Dir:        f.options[k].Dir,
+		MemberName: persist.MemberName{Group: "sum", ID: raft.ID(f.options[k].ID)},
+	}
 	f.must(rescue.Recover([]rescue.Survivor{survivor}, func() {}))
 }
 

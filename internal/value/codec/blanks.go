@@ -11,7 +11,7 @@ import (
 // protobuf would overflow the stack. It also fails if so many paths lead to shared messages that
 // encoding would practically never end.
 func blanksOf(v reflect.Value) ([]string, error) {
-	w := blankWalker{trail: trail{depthMax: messageDepthMax}, whole: v}
+	w := blankWalker{depthMax: messageDepthMax, whole: v}
 	if err := w.value(v); err != nil {
 		return nil, w.wrap("at", err)
 	}
@@ -25,7 +25,7 @@ func restoreBlanks(v reflect.Value, blanks []string) error {
 	if len(blanks) == 0 {
 		return nil
 	}
-	w := blankWalker{trail: trail{depthMax: messageDepthMax}, blanks: blanks, isRestoring: true}
+	w := blankWalker{depthMax: messageDepthMax, blanks: blanks, isRestoring: true}
 	return w.value(v)
 }
 

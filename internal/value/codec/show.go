@@ -43,7 +43,7 @@ type shower struct {
 // types, and little memory for any size. It drops marks and notes, and spells the extended forms as
 // docs/operating/inspecting.md describes.
 func Show(w io.Writer, state io.Reader) error {
-	s := &shower{scanner: scanner{reader: state}, sink: w, depthMax: stateDepthMax, isExtended: true}
+	s := &shower{reader: state, sink: w, depthMax: stateDepthMax, isExtended: true}
 	if s.followsWholeMessage() {
 		return ErrMessage
 	}
@@ -63,7 +63,7 @@ func Show(w io.Writer, state io.Reader) error {
 // AppendShown is like [Show] for a command or a result. If that is not JSON, it returns b and
 // false.
 func AppendShown(b, data []byte) (_ []byte, ok bool) {
-	s := shower{scanner: scanner{buf: data}, out: b, depthMax: commandDepthMax}
+	s := shower{buf: data, out: b, depthMax: commandDepthMax}
 	s.isExtended = s.follows(signWhole)
 	if s.whole() != nil {
 		return b, false

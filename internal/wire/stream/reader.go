@@ -183,8 +183,8 @@ func (r *Reader) sendRequests() {
 		bytes := r.window.PartBytes()
 		r.lastID++
 		r.inflights = append(r.inflights, &inflight{
-			Request: Request{Offset: r.requested, Bytes: bytes},
-			id:      r.lastID, startedAt: time.Now(),
+			Offset: r.requested, Bytes: bytes,
+			id: r.lastID, startedAt: time.Now(),
 		})
 		r.requested += bytes
 	}

@@ -64,7 +64,7 @@ func create(file vfs.File, h Header) (node.SnapshotWriter, error) {
 // header is one that has everything.
 func header() Header {
 	h := Header{
-		StoreID: 0x5701e, Salt: 0x5a17, Owner: Owner{Key: 0xabcdef, Group: "orders.eu-1", ID: 3},
+		StoreID: 0x5701e, Salt: 0x5a17, Key: 0xabcdef, Group: "orders.eu-1", ID: 3,
 		Meta: node.SnapshotMeta{
 			Index: 1000, Term: 7, Time: 1_700_000_000_000_000_000, ConfigurationIndex: 900,
 			Configuration: node.NewConfiguration(

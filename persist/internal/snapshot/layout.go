@@ -117,10 +117,8 @@ func parseHeader(b []byte) (Header, error) {
 	number := func(offset int) uint64 { return binary.LittleEndian.Uint64(b[offset:]) }
 	h := Header{
 		StoreID: number(16), Salt: number(24), IsCompressed: version == Version,
-		Owner: Owner{
-			Key:   node.Incarnation(number(32)),
-			Group: string(b[fixedBytes : fixedBytes+group]), ID: node.ID(number(40)),
-		},
+		Key:   node.Incarnation(number(32)),
+		Group: string(b[fixedBytes : fixedBytes+group]), ID: node.ID(number(40)),
 		Meta: node.SnapshotMeta{
 			Index: node.Index(number(48)), Term: node.Term(number(56)), Time: int64(number(64)),
 			ConfigurationIndex: node.Index(number(72)),

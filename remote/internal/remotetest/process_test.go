@@ -81,9 +81,9 @@ func runMember(cfg memberConfig) error {
 	}
 	pid, err := raft.Spawn(system.Root, raft.Config{
 		Group: "g", ID: raft.ID(cfg.ID), Members: members, Store: raft.NewMemoryStore(),
-		Transport: remote.Transport(),
-		Limits:    raft.Limits{ElectionTimeout: cfg.ElectionTimeout, CommandBytesMax: 2 << 20},
-		Logger:    hclog.NewNullLogger(),
+		Transport:       remote.Transport(),
+		ElectionTimeout: cfg.ElectionTimeout, CommandBytesMax: 2 << 20,
+		Logger: hclog.NewNullLogger(),
 	}, func() raft.Machine { return &counter{} })
 	if err != nil {
 		return err

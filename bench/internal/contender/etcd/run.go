@@ -10,7 +10,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-	"google.golang.org/protobuf/proto"
 
 	"example.com/raftactor/bench/internal/intake"
 )
@@ -96,7 +95,7 @@ func (n *node) offer(requests []*intake.Request) {
 	}
 	n.pending.add(first, requests)
 	err := n.raw.Step(&raftpb.Message{
-		Type: raftpb.MsgProp.Enum(), From: proto.Uint64(n.number),
+		Type: raftpb.MsgProp.Enum(), From: new(n.number),
 		Entries: entries,
 	})
 	if err != nil {

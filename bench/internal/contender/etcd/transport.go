@@ -125,7 +125,7 @@ func (t *tcpTransport) write(to contender.Endpoint, out *inbox) {
 		out.poll() // stale
 		t.node.inbox.put(&raftpb.Message{
 			Type: raftpb.MsgUnreachable.Enum(),
-			From: proto.Uint64(to.Number),
+			From: new(to.Number),
 		})
 		select {
 		case <-time.After(10 * time.Millisecond):

@@ -143,7 +143,7 @@ func (k *kubelet) warn(object *corev1.Pod, reason, message string) error {
 	}
 	k.warned[object.UID] = reason
 	return callAPI("POST", namespace+"/events", corev1.Event{
-		ObjectMeta: metav1.ObjectMeta{GenerateName: object.Name},
+		GenerateName: object.Name,
 		InvolvedObject: corev1.ObjectReference{
 			Kind: "Pod", Namespace: object.Namespace, Name: object.Name, UID: object.UID,
 		},

@@ -101,7 +101,7 @@ func (n *network) answer(query dnsmessage.Message) []byte {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	reply := dnsmessage.Message{
-		Header:    dnsmessage.Header{ID: query.ID, Response: true, Authoritative: true},
+		ID: query.ID, Response: true, Authoritative: true,
 		Questions: query.Questions,
 	}
 	question := query.Questions[0]

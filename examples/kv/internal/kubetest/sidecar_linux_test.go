@@ -67,14 +67,12 @@ func (o *operator) injectSidecars() (stop func()) {
 			},
 			Rules: []registrationv1.RuleWithOperations{{
 				Operations: []registrationv1.OperationType{registrationv1.Create},
-				Rule: registrationv1.Rule{
-					APIGroups: []string{""}, APIVersions: []string{"v1"},
-					Resources: []string{"pods"},
-				},
+				APIGroups:  []string{""}, APIVersions: []string{"v1"},
+				Resources: []string{"pods"},
 			}},
 		}},
+		Name: "mesh",
 	}
-	configuration.Name = "mesh"
 	await := func(want bool) {
 		const try = "-n default run try --image=try --dry-run=server -o jsonpath={..image}"
 		poller.Until(o.t, "the API server knows its webhooks", func() bool {

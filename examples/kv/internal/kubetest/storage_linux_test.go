@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
 
@@ -54,7 +53,7 @@ func (s storage) provision(claim corev1.PersistentVolumeClaim, bytes int64) erro
 		return err
 	}
 	return callAPI("POST", "/api/v1/persistentvolumes", corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: string(claim.UID)},
+		Name: string(claim.UID),
 		Spec: corev1.PersistentVolumeSpec{
 			Capacity: claim.Spec.Resources.Requests, AccessModes: claim.Spec.AccessModes,
 			StorageClassName: *claim.Spec.StorageClassName,

@@ -47,8 +47,8 @@ func FuzzABlockFromAFile(f *testing.F) {
 	f.Add([]byte("\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01\x02x"), uint64(7))
 	f.Fuzz(func(t *testing.T, data []byte, last uint64) {
 		wrapped := Block{
-			Header: Header{First: 7, Last: node.Index(last)},
-			Data:   append(make([]byte, HeaderBytes), data...),
+			First: 7, Last: node.Index(last),
+			Data: append(make([]byte, HeaderBytes), data...),
 		}
 		for _, sealed := range [][]byte{data, wrapped.Seal(testKey)} {
 			b := unseal(sealed, testKey)
