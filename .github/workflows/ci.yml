@@ -15,7 +15,7 @@ concurrency:
 jobs:
   checks:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 60
     container:
       # .ci/run installs Debian's packages. Some tests create network namespaces and mount volumes.
       image: golang:1.27-bookworm

@@ -41,8 +41,8 @@ func SkipIfShort(t *testing.T) {
 	}
 }
 
-// SkipUnlessAll skips a test without -all, which .ci/steps/cases sets. It is for tests that take as
-// long as those of a whole package.
+// SkipUnlessAll skips a test without -all, which .ci/long sets. It is for tests that take as long
+// as those of a whole package.
 func SkipUnlessAll(t *testing.T) {
 	t.Helper()
 	if !*all {

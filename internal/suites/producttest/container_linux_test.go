@@ -55,7 +55,7 @@ func newContainer(t *testing.T) (dir string) {
 type containedUse struct{ isInMemory, hasSubscriber, endsSubscriber, hasJobs bool }
 
 func TestTheDefaultsFitIntoASmallContainer(t *testing.T) {
-	sampletest.SkipIfQuick(t)
+	sampletest.SkipUnlessAll(t)
 	for name, use := range map[string]containedUse{
 		"store":              {},
 		"memory":             {isInMemory: true},

@@ -36,7 +36,7 @@ type containedFlood struct {
 type countValue = raftactor.Value[int, string, int]
 
 func TestAFloodFitsIntoASmallContainer(t *testing.T) {
-	sampletest.SkipIfQuick(t)
+	sampletest.SkipUnlessAll(t)
 	for name, f := range map[string]containedFlood{
 		"submit":           {members: 1, commandBytes: largeBytes},
 		"submit-largest":   {members: 1, commandBytes: 1<<20 - 100},

@@ -33,7 +33,7 @@ func (m bulkyMachine) WriteTo(w io.Writer) (written int64, err error) {
 
 // The snapshots of a store sync 1 MiB at a time, and the log grows while they are written.
 func TestTheLogFitsTheManualsVolumeWhileSnapshotsWaitForSlowSyncs(t *testing.T) {
-	sampletest.SkipIfQuick(t)
+	sampletest.SkipUnlessAll(t)
 	const (
 		syncTime           = 50 * time.Millisecond
 		groups, stateBytes = 12, 12 << 20
