@@ -55,6 +55,23 @@ func TestCloseFinishesCommandsAfterAnOutage(t *testing.T) {
 	})
 }
 
+// The time before the call counts only during an outage.
+func TestCloseWaitsForACommandThatHasBeenSlowBeforeTheCall(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		slowly := func(total *int, n int) (int, error) {
+			time.Sleep(8 * time.Second)
+			return addUp(total, n)
+		}
+		v := closing(t)(raftactor.Open(newSystem(t), "sum", raftactor.Options{}, slowly))
+		proposal := v.Submit(patient(t), 1)
+		time.Sleep(6 * time.Second)
+		must(t, v.Close(patient(t)))
+		if total, err := proposal.Result(); total != 1 || err != nil {
+			t.Errorf("got %d and %v, want 1", total, err)
+		}
+	})
+}
+
 func TestTheValuesOfASystemShareOneWaitWithinADeadline(t *testing.T) {
 	for name, isClient := range map[string]bool{"members": false, "clients": true} {
 		t.Run(name, func(t *testing.T) {
