@@ -82,24 +82,6 @@ func (e *estate) rollBackAnInvoice() {
 	e.call("ann", "")
 }
 
-// A streamedName has a method that only encoding/json/v2 calls.
-type streamedName string
-
-func (*streamedName) UnmarshalJSONFrom(*strings.Reader) error { return nil }
-
-func TestAnIgnoredMethodOfAStateIsLoggedOnce(t *testing.T) {
-	simulateAlone(t, func(e *estate) {
-		log := e.recordWarnings()
-		e.deploy(releaseWith(func(s *struct{ Name streamedName }) { s.Name = "x" }), e.machines...)
-		log.take()
-		e.call("ann", "rename")
-		e.call("bob", "rename")
-		if got := log.take(); len(got) != 1 || !strings.Contains(got[0], "UnmarshalJSONFrom") {
-			e.Errorf("got %q, want one warning that names the method", got)
-		}
-	})
-}
-
 func TestATurnThatMayMisplaceAFieldIsDiscarded(t *testing.T) {
 	simulateAlone(t, func(e *estate) {
 		e.rollBackAnInvoice()

@@ -10,3 +10,14 @@ func (a *applier) markDetail(r *request.Reply) {
 		r.DetailBytes = uint8(len(detail))
 	}
 }
+
+// compared returns the bytes that members compare for the result of the step that has just run. See
+// ComparedResult in [hooks.Machine].
+func (a *applier) compared(s *step) []byte {
+	if other := a.machine.ComparedResult; other != nil && s.kind == stepApply {
+		if result := other(); result != nil {
+			return result
+		}
+	}
+	return s.reply.PlainResult()
+}

@@ -78,7 +78,7 @@ func (a *applier) addResult(index node.Index, s *step) {
 		return
 	}
 	result, isRetry := s.reply.PlainResult(), s.kind == stepDuplicate
-	if block := a.results.add(index, result, isRetry); block != nil {
+	if block := a.results.add(index, a.compared(s), isRetry); block != nil {
 		a.ctx.Send(a.Member, block)
 	}
 	if !isRetry && len(result) > 0 {

@@ -7,6 +7,8 @@ import (
 	"example.com/raftactor/actor/event"
 	"example.com/raftactor/actor/machine"
 	"example.com/raftactor/internal/contract/config"
+	"example.com/raftactor/internal/contract/hooks"
+	"example.com/raftactor/internal/contract/spawn"
 	"example.com/raftactor/internal/harness/actortest"
 	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/node"
@@ -110,5 +112,34 @@ func TestChecksumsOfOthersDoNotCount(t *testing.T) {
 	}
 	if deliver(func(*node.ResultChecksum) {}) == 0 {
 		t.Error("a real difference was not reported")
+	}
+}
+
+// A correctedJournal has results that differ between members, and is compared by other bytes.
+type correctedJournal struct{ *actortest.Journal }
+
+func (correctedJournal) SetHooks(h *hooks.Machine) {
+	h.ComparedResult = func() []byte { return []byte("plain") }
+}
+
+func TestMembersCompareTheBytesThatTheStateMachineNames(t *testing.T) {
+	f := actortest.NewFixture(t, 1, 2, 3)
+	f.Configure = func(c *config.Config) { c.ChecksumEntries = 10 }
+	for _, id := range []node.ID{1, 2, 3} {
+		journal := &actortest.Journal{Entries: make([]machine.Command, id)}
+		pid, err := spawn.RaftActor(f.Home(id).Root, f.Config(id),
+			func() machine.Machine { return correctedJournal{journal} })
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.PIDs[id], f.Machines[id] = pid, journal
+	}
+	f.Elect()
+	for range 20 {
+		f.Propose(f.Leader(), "a")
+		f.Settle()
+	}
+	if got := actortest.Events[*event.Diverged](f); len(got) > 0 {
+		t.Errorf("got %+v, want no event", got[0])
 	}
 }

@@ -42,6 +42,10 @@ type Machine struct {
 	// of at most 255 bytes. Stored results lack the detail. So it has its own field in replies, and
 	// checksums leave it out.
 	SplitResult func(whole []byte) (result, detail []byte)
+	// ComparedResult returns the bytes that members compare in place of the last result of Apply, or
+	// nil if they compare the result itself. A release can thus correct the encoding of a rare result,
+	// and still agree with other releases.
+	ComparedResult func() []byte
 	// HasOwnCodec reports whether the program has chosen the encoding of its values. Equal results
 	// may then have different bytes.
 	HasOwnCodec bool

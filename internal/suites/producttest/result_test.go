@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"testing"
 
 	"example.com/raftactor"
@@ -66,6 +67,53 @@ func TestTheTextOfAnErrorMatchesNoErrorOfRaft(t *testing.T) {
 			if errors.Is(err, target) || !errors.Is(err, errors.New(target.Error())) {
 				t.Errorf("%q must match the program's error with this text, and not that of raft", err)
 			}
+		}
+	})
+}
+
+func TestAResultThatJSONCannotExpressReachesCallersAndSubscribers(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		type preview struct {
+			Text string
+			Mean float64
+		}
+		cut := func(_ *int, text string) (preview, error) { return preview{text[:3], math.NaN()}, nil }
+		expect := func(got preview, err error) {
+			t.Helper()
+			if got.Text != "Gr\xc3" || !math.IsNaN(got.Mean) || err != nil {
+				t.Errorf("got %+v, %v, want the cut text and NaN", got, err)
+			}
+		}
+		f := newFleet(t, 3)
+		var all []*raftactor.Value[int, string, preview]
+		for _, o := range f.options {
+			all = append(all, openValue(t, o, cut))
+		}
+		query := raftactor.NewQuery("preview of a text", cut)
+		for _, v := range append(all, connectValue(t, f.options[0].Join, 0, cut)) {
+			expect(v.Propose(t.Context(), "Grüße"))
+			expect(query.Get(t.Context(), v, "Grüße"))
+			for record, err := range v.Follow(t.Context(), "") {
+				expect(record.Result, errors.Join(err, record.Err))
+				break
+			}
+		}
+	})
+}
+
+func TestAResultThatCannotBeDeliveredDoesNotLookRefused(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		type ring struct{ Next *ring }
+		v := openValue(t, raftactor.Options{}, func(*int, int) (*ring, error) {
+			r := new(ring)
+			r.Next = r
+			return r, nil
+		})
+		_, err := v.Propose(t.Context(), 1)
+		expectError(t, err, "the command was applied")
+		if _, isRefusal := errors.AsType[*raftactor.CommandError](err); isRefusal ||
+			!errors.Is(err, raft.ErrUnknown) {
+			t.Errorf("got %v, want ErrUnknown, and no CommandError", err)
 		}
 	})
 }

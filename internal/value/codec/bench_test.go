@@ -59,7 +59,7 @@ func BenchmarkPaths(b *testing.B) {
 		must(b, err)
 		run(b, name+"/encode", 0, func() error { return ignoring(marshalCommand(&in)) })
 		run(b, name+"/generalEncode", 0, func() error {
-			return ignoring(plainSettings.marshalByPlan(nil, in.plan, in.value, modeCommand))
+			return ignoring(plainSettings.marshalCommandByPlan(in.plan, in.value))
 		})
 		run(b, name+"/check", 0, func() error {
 			if !out.Accepts(data) {

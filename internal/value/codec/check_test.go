@@ -131,7 +131,6 @@ func TestWarnings(t *testing.T) {
 		Total   *big.Int
 		Number  json.Number
 		Raw     json.RawMessage
-		Both    streamedAndPlain
 		Orders  table[int, *struct{ Billing, Shipping *put }]
 	}
 	type indexed struct {
@@ -149,9 +148,7 @@ func TestWarnings(t *testing.T) {
 			Tags set
 			Keys Ledger
 		}]]("state"),
-		"writes wait":             warningsOf[migrating]("state"),
-		".To has MarshalJSONTo":   warningsOf[struct{ To []streamed }]("command"),
-		"[key] has MarshalJSONTo": warningsOf[map[streamed]int]("state"),
+		"writes wait": warningsOf[migrating]("state"),
 	} {
 		if len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("got %q, want one with %q", got, want)
@@ -161,15 +158,6 @@ func TestWarnings(t *testing.T) {
 		t.Errorf("got %q, want none", got)
 	}
 }
-
-// These types have methods with the names that encoding/json/v2 calls.
-type (
-	streamed         string
-	streamedAndPlain struct{ time.Time }
-)
-
-func (*streamed) UnmarshalJSONFrom(*json.Decoder) error    { return nil }
-func (streamedAndPlain) MarshalJSONTo(*json.Encoder) error { return nil }
 
 func checkType[T any](role string) error     { return Check(reflect.TypeFor[T](), role) }
 func warningsOf[T any](role string) []string { return Warnings(reflect.TypeFor[T](), role) }

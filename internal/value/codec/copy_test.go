@@ -202,7 +202,7 @@ func TestACopyIsVerifiedUnlessItsTypeIsLossless(t *testing.T) {
 
 func TestAStreamedCopyReportsEachFailure(t *testing.T) {
 	errFull := errors.New("full")
-	custom, err := time.LoadLocationFromTZData("Europe/Berlin", zoneWithTwoOffsets)
+	custom, err := time.LoadLocationFromTZData("Office", zoneWithTwoOffsets)
 	must(t, err)
 	for name, c := range map[string]struct {
 		at      time.Time
@@ -211,8 +211,7 @@ func TestAStreamedCopyReportsEachFailure(t *testing.T) {
 	}{
 		"of the writer": {time.Time{}, errFull, "full"},
 		"of a zone": {time.Unix(1e9, 0).In(custom), nil, `encoding map[string]time.Time["a"]: ` +
-			`the time zone database has different rules for "Europe/Berlin": use a zone from ` +
-			"time.LoadLocation or time.FixedZone, or UTC"},
+			"unknown time zone Office: " + zoneRemedy},
 	} {
 		state := &map[string]time.Time{"a": c.at}
 		image, err := plainSettings.Capture(state, OriginNew, attachNothing)

@@ -21,6 +21,7 @@ type rules struct {
 	depthMax   int
 	isExtended bool    // accept the extensions of JSON in signs.go
 	isState    bool    // the input was written from a state
+	isResult   bool    // the input is a result or an answer
 	rejects    content // the kinds of value that make an unknown field an error
 	// hasExactNames is true if this package has written the input, and the input is not a command.
 	// Once a field has been decoded, a JSON name that differs from the field's name only in case then
@@ -47,8 +48,10 @@ var (
 		onDrop: func(err error) error { return err },
 	}
 	storedRules  = rules{depthMax: commandDepthMax, isExtended: true, rejects: hasValue}
-	lenientRules = rules{depthMax: stateDepthMax, isExtended: true, hasExactNames: true}
-	stateRules   = rules{
+	lenientRules = rules{
+		depthMax: stateDepthMax, isExtended: true, isResult: true, hasExactNames: true,
+	}
+	stateRules = rules{
 		depthMax: stateDepthMax, isExtended: true, isState: true, rejects: hasValue | hasSet,
 		hasExactNames: true,
 	}
@@ -221,6 +224,8 @@ func (d *decoder) structure(p *plan, v reflect.Value) error {
 		return nil
 	case p.form == formCollection || p.kind == reflect.Map:
 		return d.entries(p, v)
+	case p.form == formMessage && d.rules.isResult && d.accept(signScalar):
+		return d.quotedMessage(v)
 	case p.form == formMessage:
 		return d.message(v)
 	case p.kind == reflect.Struct:

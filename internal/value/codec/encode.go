@@ -19,11 +19,14 @@ import (
 type mode uint8
 
 const (
-	// modePlain writes the same bytes as encoding/json, but fails on invalid UTF-8 instead of
-	// replacing it.
+	// modePlain writes the same bytes as encoding/json in Go 1.26, but fails on invalid UTF-8 instead
+	// of replacing it.
 	modePlain mode = iota
-	// modeCommand is modePlain, but also marks each field that looks like zero in JSON and is not,
-	// such as a pointer to 0: see zero.go.
+	// modeResult is modePlain, except for the rare values that this would change or refuse: see
+	// result.go.
+	modeResult
+	// modeCommand is modeResult without extended forms. It also marks each field that looks like
+	// zero in JSON and is not, such as a pointer to 0: see zero.go.
 	modeCommand
 	// modeState loses nothing. It extends JSON where necessary: see signs.go.
 	modeState
@@ -83,6 +86,7 @@ type encoder struct {
 	// encoding/json ignores case, so an UnmarshalJSON that uses it might overwrite the twin with the
 	// zero.
 	omitsTwins  bool
+	isCorrected bool // a result may differ from what modePlain writes
 	hasOwnBytes bool // a type's own method has written a part, maybe in a random order
 }
 
@@ -134,7 +138,7 @@ func (e *encoder) position() int64 { return e.flushed + int64(len(e.buf)) }
 
 func (e *encoder) write(s string) { e.buf = append(e.buf, s...) }
 
-// isExtended reports whether the encoder may use the extensions of JSON in signs.go.
+// isExtended reports whether the encoder may use all extensions of JSON in signs.go.
 func (e *encoder) isExtended() bool { return e.mode >= modeState }
 
 // child encodes a value that is nested in the current one.
@@ -251,7 +255,7 @@ func (e *encoder) string(s string) (err error) {
 	switch {
 	case utf8.ValidString(s):
 		e.buf, err = e.limit.appendString(e.buf, s)
-	case e.isExtended():
+	case e.extends():
 		e.buf = literal.AppendBytes(append(e.buf, signScalar), []byte(s))
 	default:
 		return errInvalidUTF8
@@ -263,7 +267,7 @@ func (e *encoder) float(f float64, bits int) error {
 	switch {
 	case !math.IsNaN(f) && !math.IsInf(f, 0):
 		e.buf = literal.AppendFloat(e.buf, f, bits)
-	case e.isExtended():
+	case e.extends():
 		e.buf = literal.AppendString(append(e.buf, signScalar), fmt.Sprint(f))
 	default:
 		return fmt.Errorf("JSON has no number %v", f)
@@ -278,7 +282,7 @@ func (e *encoder) number(s string) error {
 		if e.write(cmp.Or(s, "0")); s == "" && e.mode == modeState {
 			e.note(noteExact, string(signScalar)+`""`)
 		}
-	case e.isExtended():
+	case e.extends():
 		e.buf = literal.AppendBytes(append(e.buf, signScalar), []byte(s))
 	default:
 		return fmt.Errorf("%.40q is not a number", s)
@@ -403,7 +407,8 @@ func (e *encoder) object(fields []field, v reflect.Value) error {
 func (e *encoder) omits(f *field, v reflect.Value) bool {
 	switch {
 	case !e.isExtended():
-		return f.isOmitted(v) || e.omitsTwins && f.hasTwin && v.IsZero()
+		return f.isOmitted(v) && !e.keepsPointer(f.plan, v) ||
+			e.omitsTwins && f.hasTwin && v.IsZero()
 	case e.mode == modeHash || f.isIndirect || f.plan.form == formCollection:
 		return false
 	case f.plan.form == formRaw: // a nil RawMessage would come back as the text "null"

@@ -102,7 +102,7 @@ func unmarshalMessage(data []byte, v reflect.Value, r rules) error {
 func (e *encoder) message(p *plan, v reflect.Value) error {
 	x, err := marshalMessage(p, v, e.mode, e.limit)
 	if err != nil {
-		return err
+		return e.quotedMessage(v, err)
 	}
 	if e.nonZeros += min(len(x.Message), 1); x.Blanks != nil {
 		return e.extended(&extendedMessage{x.Message, x.Blanks})

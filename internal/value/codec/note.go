@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"reflect"
+	"strings"
 )
 
 // A note follows a value in a state, and carries information that the value's JSON lacks, such as a
@@ -93,6 +94,8 @@ func (d *decoder) correct(p *plan, v reflect.Value) error {
 		return err
 	case p.form == formTime:
 		return setZone(v, string(text))
+	case setInvalidAddress(v, strings.TrimPrefix(string(text), netipNotePrefix)):
+		return nil
 	case !p.isOwn && p.form != formNumber, text[0] != signStructure && text[0] != signScalar:
 		return nil // the program has changed the type
 	}

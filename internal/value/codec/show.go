@@ -64,7 +64,8 @@ func Show(w io.Writer, state io.Reader) error {
 // false.
 func AppendShown(b, data []byte) (_ []byte, ok bool) {
 	s := shower{buf: data, out: b, depthMax: commandDepthMax}
-	s.isExtended = s.follows(signWhole)
+	s.isExtended = s.follows(signWhole) || s.follows('{') || s.follows('[') ||
+		s.followsAll(`#"`) || s.followsAll("!{") // protobuf may begin with a sign, too
 	if s.whole() != nil {
 		return b, false
 	}

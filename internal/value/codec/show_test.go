@@ -250,14 +250,15 @@ func TestShowAllocatesLittleForALargeState(t *testing.T) {
 	}
 }
 
-func TestAppendShownAcceptsOnlyWhatACommandMayContain(t *testing.T) {
+func TestAppendShownAcceptsOnlyWhatACommandOrAResultMayContain(t *testing.T) {
 	embedding, err := marshalCommand(&pointerWrapper{wrapperspb.String("a"), 7})
 	must(t, err)
 	for command, want := range map[string]string{
 		"{\"a\": 0\t}\r":  `{"a":0}`,
 		string(embedding): `{"StringValue":"CgFh","Balance":7}`,
 		`!true`:           "",
-		`#"NaN"`:          "",
+		`#"NaN"`:          `"NaN"`,
+		`[#"/w=="]`:       `[{"$bytes":"/w=="}]`,
 		`{"a":1} and 2`:   "",
 		strings.Repeat("[", commandDepthMax+1) + strings.Repeat("]", commandDepthMax+1): "",
 	} {

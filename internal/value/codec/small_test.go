@@ -30,7 +30,7 @@ func compareSmallEncodings(t *testing.T, pointer any) (taken int) {
 		}
 	}
 	got, ok := root.WriteResult(1)
-	want, err := MarshalAfter([]byte{1}, pointer)
+	want, err := MarshalPlain([]byte{1}, pointer)
 	compare(got, ok, want, err)
 	for _, s := range []Settings{{}, {Zones: ZonesFixed}, {Zones: ZonesLocal}} {
 		got, ok := root.WriteCommand(s.StampOf(pointer).Text)

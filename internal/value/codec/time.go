@@ -9,8 +9,10 @@ import (
 	"strings"
 	"sync"
 	"time"
+	_ "time/tzdata" // a state opens on a host that lacks one of its zones
 
 	"example.com/raftactor/internal/platform/descriptors"
+	"example.com/raftactor/internal/value/codec/internal/quick"
 )
 
 // localLayout is the format of a time in a state that is in time.Local. It has ten fractional
@@ -33,6 +35,8 @@ type extendedTime struct {
 	Zone        string
 	// Offset is in seconds east of UTC. It is nil for time.Local and a zone of the database.
 	Offset *int `json:",omitempty"`
+	// ZoneOffset is the offset that the time had in a zone of the database.
+	ZoneOffset *int `json:",omitempty"`
 }
 
 func (e *encoder) time(v reflect.Value) error {
@@ -48,37 +52,61 @@ func (e *encoder) time(v reflect.Value) error {
 		e.buf = append(b, '"')
 		return nil
 	}
-	if e.mode != modeState {
+	if !e.extends() {
 		return err
+	}
+	_, offset := t.Zone()
+	if e.mode == modeResult { // like any time of a result, it keeps only its offset
+		t = inFixedZone(t)
 	}
 	if err := checkZone(t); err != nil {
 		return err
 	}
-	_, offset := t.Zone()
 	if errors.Is(err, errZone) && offset%60 == 0 && (isFixed(t) || !isUnnamed(t)) {
 		return e.zonedTime(t)
 	}
 	x := extendedTime{Seconds: t.Unix(), Nanoseconds: t.Nanosecond(), Zone: t.Location().String()}
-	if t.Location() == time.Local {
+	switch {
+	case t.Location() == time.Local:
 		x.Zone = "Local"
-	} else if isFixed(t) {
+	case isFixed(t):
 		x.Offset = &offset
 	}
-	return e.extended(&x)
+	if err := e.extended(&x); err != nil || x.Offset != nil || x.Zone == "Local" {
+		return err
+	}
+	// The mark of a zero lets release 0.12 skip the field.
+	e.buf = fmt.Appendf(e.buf[:len(e.buf)-len("}")], `,"ZoneOffset":%d%s}`, offset, zeroMark)
+	return nil
 }
 
-// checkZone returns an error if a state would restore a time in a different zone. A state stores
-// only the name of a zone that has rules, and restores the rules from the time zone database.
+// checkZone returns an error if a state could not restore the zone of a time. A state stores only
+// the name of a zone that has rules, and restores the rules from the time zone database.
 func checkZone(t time.Time) error {
 	if t.Location() == time.Local || isFixed(t) {
 		return nil
 	}
-	zone, err := loadZone(t.Location().String())
-	if err == nil && !isSameZone(t, t.In(zone)) {
-		return fmt.Errorf("the time zone database has different rules for %q: use a zone from "+
-			"time.LoadLocation or time.FixedZone, or UTC", t.Location())
+	name := t.Location().String()
+	zone, err := loadZone(name)
+	if (zone == time.UTC || zone == time.Local) && !isSameZone(t, t.In(zone)) {
+		return fmt.Errorf("the time zone %q has rules of its own: "+zoneRemedy, name)
 	}
 	return err
+}
+
+const zoneRemedy = "use a zone from time.LoadLocation or time.FixedZone, or UTC"
+
+// inNamedZone returns a time in a zone of the database. If the zone's rules have changed since the
+// time was stored, and give it a different offset, the time keeps its offset in a fixed zone.
+func inNamedZone(t time.Time, name string, offset int) (time.Time, error) {
+	zone, err := loadZone(name)
+	if err != nil {
+		return t, err
+	}
+	if _, current := t.In(zone).Zone(); current != offset {
+		zone = fixedZone(name, offset)
+	}
+	return t.In(zone), nil
 }
 
 // zonedTime writes a time, followed by a note with the name of its zone. That is a zone from the
@@ -95,16 +123,13 @@ func (e *encoder) zonedTime(t time.Time) (err error) {
 
 // setZone moves the time v into the zone that text names. text is the note that zonedTime has
 // written after the time.
-func setZone(v reflect.Value, text string) error {
+func setZone(v reflect.Value, text string) (err error) {
 	t := pointerTo[time.Time](v)
+	_, offset := t.Zone()
 	if name, isFixed := strings.CutPrefix(text, fixedPrefix); isFixed {
-		_, offset := t.Zone()
 		*t = t.In(fixedZone(name, offset))
-		return nil
-	}
-	zone, err := loadZone(text)
-	if err == nil {
-		*t = t.In(zone)
+	} else {
+		*t, err = inNamedZone(*t, text, offset)
 	}
 	return err
 }
@@ -128,6 +153,9 @@ func isFixed(t time.Time) bool {
 
 // AppendTime appends a time in RFC 3339. For a state, it fails if that loses the zone.
 func (e *encoder) AppendTime(b []byte, t time.Time) ([]byte, error) {
+	if e.isSent() && quick.HasSecondsInOffset(t) {
+		t, e.isCorrected = withOffsetInMinutes(t), true
+	}
 	plain, err := t.AppendText(b)
 	if err != nil || e.mode != modeState || t.Location() == time.UTC {
 		return plain, err
@@ -141,6 +169,13 @@ func (e *encoder) AppendTime(b []byte, t time.Time) ([]byte, error) {
 		return plain, nil
 	}
 	return nil, errZone
+}
+
+// withOffsetInMinutes returns the same instant with an offset that RFC 3339 can express. It rounds
+// towards the east, so that a midnight keeps its date.
+func withOffsetInMinutes(t time.Time) time.Time {
+	_, offset := t.Zone()
+	return t.In(fixedZone("", offset+(60-offset%60)%60))
 }
 
 // SetTime parses a time in RFC 3339, and chooses its zone.
@@ -193,7 +228,7 @@ func loadZone(name string) (*time.Location, error) {
 	}
 	loaded, err := descriptors.Open(time.LoadLocation, name)
 	if err != nil {
-		return nil, fmt.Errorf(`%w: import _ "time/tzdata"`, err)
+		return nil, fmt.Errorf("%w: "+zoneRemedy, err)
 	}
 	if loaded != time.Local {
 		zones.Store(name, loaded)
@@ -206,13 +241,19 @@ func (d *decoder) extendedTime(v reflect.Value) (err error) {
 	if err := d.extended(&x); err != nil {
 		return err
 	}
-	var zone *time.Location
-	if x.Offset != nil {
+	t, zone := pointerTo[time.Time](v), time.UTC
+	switch *t = time.Unix(x.Seconds, int64(x.Nanoseconds)); {
+	case x.Offset != nil:
 		zone = fixedZone(x.Zone, *x.Offset)
-	} else if zone, err = loadZone(x.Zone); err != nil {
+	case x.ZoneOffset != nil:
+		*t, err = inNamedZone(*t, x.Zone, *x.ZoneOffset)
 		return err
+	default:
+		if zone, err = loadZone(x.Zone); err != nil {
+			return err
+		}
 	}
-	*pointerTo[time.Time](v) = time.Unix(x.Seconds, int64(x.Nanoseconds)).In(zone)
+	*t = t.In(zone)
 	return nil
 }
 
@@ -234,11 +275,7 @@ func (d *decoder) fixZones(v reflect.Value, data []byte) {
 		data = bytes.Clone(data) // looking ahead may move the input
 		hasNote = d.followsAll(localNote)
 	}
-	walk(v, func(v reflect.Value) bool {
-		if v.Type() != reflect.TypeFor[time.Time]() {
-			return false
-		}
-		t := pointerTo[time.Time](v)
+	walkTimes(v, func(t *time.Time) bool {
 		isParsed := t.Location() != time.UTC && (t.Location() == time.Local || isUnnamed(*t)) &&
 			(bytes.Contains(data, t.AppendFormat(nil, "-07:00")) ||
 				bytes.Contains(data, t.AppendFormat(nil, "-0700")))
@@ -260,11 +297,7 @@ const localNote = string(noteExact) + " \t  \t\t  \n"
 func hasLocalTimes(p *plan, v reflect.Value) bool {
 	local, others := 0, 0
 	if p.hasTimes {
-		walk(v, func(v reflect.Value) bool {
-			if v.Type() != reflect.TypeFor[time.Time]() {
-				return false
-			}
-			t := *pointerTo[time.Time](v)
+		walkTimes(v, func(t *time.Time) bool {
 			_, offset := t.Zone()
 			switch _, localOffset := t.Local().Zone(); {
 			case t.Location() == time.UTC || offset != localOffset || isAlwaysUTC(t.Local()):
@@ -288,15 +321,11 @@ func isAlwaysUTC(t time.Time) bool {
 
 func isUnnamed(t time.Time) bool { return t.Location().String() == "" }
 
-// isSameZone reports whether two times of the same instant behave alike.
+// isSameZone reports whether two times of the same instant have the same zone and offset. It does
+// not compare the rules of a zone, which an update of the database may have changed.
 func isSameZone(a, b time.Time) bool {
-	if a.Location() == b.Location() {
-		return true
-	}
 	_, offsetA := a.Zone()
 	_, offsetB := b.Zone()
-	startA, endA := a.ZoneBounds()
-	startB, endB := b.ZoneBounds()
-	return offsetA == offsetB && startA.Equal(startB) && endA.Equal(endB) &&
-		(isAlwaysUTC(a) || a.Location().String() == b.Location().String())
+	return offsetA == offsetB &&
+		(a.Location().String() == b.Location().String() || isAlwaysUTC(a) && isAlwaysUTC(b))
 }

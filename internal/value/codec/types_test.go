@@ -168,3 +168,24 @@ func decode(r io.Reader, state any, lenient bool) error {
 	_, err := plainSettings.Decode(r, state, lenient)
 	return err
 }
+
+// asCommand returns the command that the apply function gets, if the leader accepts it.
+func asCommand(t failer, value any) any {
+	t.Helper()
+	data, err := marshalCommand(value)
+	must(t, err)
+	must(t, UnmarshalProposed(data, zeroLike(value)))
+	got := zeroLike(value)
+	must(t, plainSettings.UnmarshalCommand(data, got, OriginNew))
+	return got
+}
+
+// asResult returns the result that the caller gets.
+func asResult(t failer, value any) any {
+	t.Helper()
+	data, err := Default{}.Marshal(value)
+	must(t, err)
+	got := zeroLike(value)
+	must(t, unmarshalLenient(data, got))
+	return got
+}

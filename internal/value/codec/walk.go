@@ -1,6 +1,9 @@
 package codec
 
-import "reflect"
+import (
+	"reflect"
+	"time"
+)
 
 // walk calls visit for a value and for all values nested in it, exported or not, up to the depth
 // that JSON allows. visit reports whether it has changed its argument. walk itself writes to v only
@@ -8,6 +11,13 @@ import "reflect"
 func walk(v reflect.Value, visit func(reflect.Value) bool) {
 	w := walker{visit: visit}
 	w.value(v, 0)
+}
+
+// walkTimes is walk for the times in a value.
+func walkTimes(v reflect.Value, visit func(*time.Time) bool) {
+	walk(v, func(v reflect.Value) bool {
+		return v.Type() == reflect.TypeFor[time.Time]() && visit(pointerTo[time.Time](v))
+	})
 }
 
 type walker struct {
