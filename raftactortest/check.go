@@ -19,6 +19,7 @@ const rounds = 8
 // would lose data or disagree:
 //
 //   - The default encoding does not restore a type, or a command would not arrive unchanged.
+//   - The effect of a command depends on the zone of a time, which the command loses on its way.
 //   - apply panics, or gives the copies different states or results.
 //   - A snapshot fails, or a member that has restored it gets a different state or different
 //     results.

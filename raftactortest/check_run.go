@@ -2,6 +2,7 @@ package raftactortest
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"runtime/debug"
@@ -25,7 +26,9 @@ type run[S, C, R any] struct {
 	// by a restored snapshot of kept after each command. Snapshots are taken only around the
 	// commands that are inspected.
 	kept, busy, restored *S
-	inspections          inspections
+	// zoned is nil until a command has lost a time zone: see check_zones.go.
+	zoned       *S
+	inspections inspections
 
 	// index counts the commands and alarms. inspected is the index at which the states were last
 	// found equal, and restored was replaced.
@@ -118,7 +121,15 @@ func (r *run[S, C, R]) step(command C, isInspected bool) (err error) {
 	if err != nil {
 		return err
 	}
-	keptResult, err := r.applyTo(r.kept, proposed)
+	withZones, err := r.applyWithZones(command, proposed)
+	if err != nil {
+		return err
+	}
+	kept, err := r.outcomeAt(r.kept, proposed)
+	if err != nil {
+		return err
+	}
+	keptResult, err := r.describe(kept)
 	if err != nil {
 		return err
 	}
@@ -132,10 +143,10 @@ func (r *run[S, C, R]) step(command C, isInspected bool) (err error) {
 	if err := compareResults(keptResult, busyResult); err != nil {
 		return fmt.Errorf("while a snapshot is being written, %w", err)
 	}
-	if !isInspected {
-		return nil
+	if isInspected {
+		err = r.inspect()
 	}
-	return r.inspect()
+	return cmp.Or(err, kept.compareWithZones(withZones))
 }
 
 // catchPanic turns a panic of the program's code into an error. It must be deferred.
@@ -167,6 +178,11 @@ func (r *run[S, C, R]) inspect() (err error) {
 	}
 	if r.restored, err = r.roundTrip(r.kept); err != nil {
 		return fmt.Errorf("the snapshot fails: %w", err)
+	}
+	if r.zoned != nil {
+		if err := compareInstants(r.kept, r.zoned); err != nil {
+			return err
+		}
 	}
 	r.inspected = r.index
 	return nil
@@ -204,16 +220,35 @@ func (r *run[S, C, R]) applyToBusy(
 	return result, nil
 }
 
+// An outcome is what the apply function has returned.
+type outcome[R any] struct {
+	result  R
+	refusal error
+}
+
 // applyTo applies a command to a state, and describes its result.
 func (r *run[S, C, R]) applyTo(state *S, proposed *raft.Propose) (result string, err error) {
-	command, err := r.messages().Command(&raft.Applied{
-		Index: r.index, TimeUnixNano: r.now.UnixNano(), Version: r.options.Version,
-		Command: proposed.Command,
-	})
+	o, err := r.outcomeAt(state, proposed)
 	if err != nil {
 		return "", err
 	}
-	return r.describe(r.apply(state, command))
+	return r.describe(o)
+}
+
+func (r *run[S, C, R]) outcomeAt(state *S, proposed *raft.Propose) (o outcome[R], err error) {
+	command, err := r.decode(proposed)
+	if err == nil {
+		o.result, o.refusal = r.apply(state, command)
+	}
+	return o, err
+}
+
+// decode returns the command that a member would pass to the apply function.
+func (r *run[S, C, R]) decode(proposed *raft.Propose) (C, error) {
+	return r.messages().Command(&raft.Applied{
+		Index: r.index, TimeUnixNano: r.now.UnixNano(), Version: r.options.Version,
+		Command: proposed.Command,
+	})
 }
 
 func compareResults(kept, other string) error {
@@ -231,19 +266,19 @@ func (r *run[S, C, R]) compareState(other *S) error {
 	return nil
 }
 
-func (r *run[S, C, R]) describe(result R, refusal error) (string, error) {
-	if refusal != nil {
-		return fmt.Sprintf("the error %q", refusal), nil
+func (r *run[S, C, R]) describe(o outcome[R]) (string, error) {
+	if o.refusal != nil {
+		return fmt.Sprintf("the error %q", o.refusal), nil
 	}
 	var own raftactor.Codec = codec.Default{}
 	if r.options.Codec != nil {
 		own = r.options.Codec
 	}
-	encoded, err := own.Marshal(&result)
+	encoded, err := own.Marshal(&o.result)
 	if err != nil {
 		return "", fmt.Errorf("encoding the result: %w", err)
 	}
-	return fmt.Sprintf("the result %q", encoded), r.checkResult(&result, own, encoded)
+	return fmt.Sprintf("the result %q", encoded), r.checkResult(&o.result, own, encoded)
 }
 
 // checkResult returns an error if a caller could not decode a result, or would get an empty message
