@@ -120,8 +120,9 @@ type applier struct {
 	sessions *session.Table
 	// results is the checksum of the current block of the log.
 	results blockChecksum
-	// resultsTotal is the checksum of the results since the start, or since the last restore. marks
-	// has its values at the log's snapshot, and at a newer one.
+	// resultsTotal adds up checksum for the results since the start, or since the last restore.
+	// marks has its values at the log's snapshot, and at a newer one.
+	checksum     hooks.ResultChecksum
 	resultsTotal uint64
 	marks        []ResultSum
 	// compareAt is the index at which resultsTotal must match Past.Results, or zero.

@@ -27,6 +27,8 @@ type PastRun struct {
 	Skips []node.Index
 	// Results covers the commands up to Through. It is nil if no replay can be compared with them.
 	Results *ResultSum
+	// Scheme is the Scheme of the run's hooks.ResultChecksum.
+	Scheme uint32
 }
 
 // hasApplied reports whether the run has passed the command at index to the state machine.
@@ -36,8 +38,9 @@ func (r *PastRun) hasApplied(index node.Index) bool {
 
 // A RunEnd describes the commands that a stopped applier has applied.
 type RunEnd struct {
-	// Through is as in [PastRun].
+	// Through and Scheme are as in [PastRun].
 	Through node.Index
+	Scheme  uint32
 	// Sums has an element for each snapshot from which the next run may start, unless the results
 	// since that snapshot are unknown.
 	Sums []ResultSum
@@ -54,7 +57,8 @@ func (Replayed) IgnoreDeadLetterLogging() {}
 type ReplayOutcome uint8
 
 const (
-	// ReplayUncompared means that the state machine has not applied the same commands again.
+	// ReplayUncompared means that the state machine has not applied the same commands again,
+	// or that the checksums have different schemes.
 	ReplayUncompared ReplayOutcome = iota
 	// ReplayEqual means that the results are the same.
 	ReplayEqual
@@ -64,9 +68,12 @@ const (
 
 // startComparison prepares the comparison of the replay.
 func (a *applier) startComparison() {
-	a.marks = []ResultSum{{}}
+	a.checksum, a.marks = a.machine.ResultChecksum, []ResultSum{{}}
 	if a.Past.Results != nil {
 		a.compareAt = a.Past.Through
+	}
+	if a.Past.Scheme != a.checksum.Scheme {
+		a.endComparison(ReplayUncompared)
 	}
 }
 
@@ -95,8 +102,8 @@ func (a *applier) addResult(index node.Index, s *step) {
 }
 
 func (a *applier) sumResult(result []byte) uint32 {
-	if a.machine.SumResult != nil {
-		return a.machine.SumResult(result)
+	if a.checksum.Sum != nil {
+		return a.checksum.Sum(result)
 	}
 	return crc32.Checksum(result, castagnoli)
 }
@@ -125,7 +132,7 @@ func (a *applier) markSnapshot(saved node.Index) {
 
 // runEnd describes the commands so far. After a failure, lastCommand is not applied.
 func (a *applier) runEnd() *RunEnd {
-	end := &RunEnd{Through: min(a.lastCommand, a.applied)}
+	end := &RunEnd{Through: min(a.lastCommand, a.applied), Scheme: a.checksum.Scheme}
 	for _, m := range a.marks {
 		end.Sums = append(end.Sums, ResultSum{m.Snapshot, a.resultsTotal - m.Total})
 	}

@@ -58,7 +58,7 @@ func New(m *core.Member, catchUp *catchup.Tracker) *Check {
 
 // Past returns the recorded run, for the applier.
 func (c *Check) Past() apply.PastRun {
-	past := apply.PastRun{Through: c.last.Through, Skips: c.last.skips}
+	past := apply.PastRun{Through: c.last.Through, Skips: c.last.skips, Scheme: c.last.scheme}
 	if c.isPending {
 		past.Results = new(c.last.Results)
 	}
@@ -164,7 +164,7 @@ func (c *Check) Save(end *apply.RunEnd) {
 	if err != nil {
 		return
 	}
-	r := record{skips: skipsIn(c.Config.Skip, snapshot, end.Through)}
+	r := record{skips: skipsIn(c.Config.Skip, snapshot, end.Through), scheme: end.Scheme}
 	r.Layout, r.Through, r.Term, r.Version = recordLayout, end.Through, term, c.Config.Version
 	if r.ProvenAfter = c.provenAfter; c.provenThrough < min(end.Through, c.lastReplayed()) {
 		r.ProvenAfter = min(end.Through, c.lastReplayed())

@@ -9,12 +9,19 @@ import (
 )
 
 // recordLayout numbers the layout of a record, which /persist/FORMAT.md specifies. It must also
-// change if a release encodes equal results differently. A record with another number is ignored.
-const recordLayout = 1
+// change if a release gives equal results a different checksum. A record with an unknown number is
+// ignored.
+const recordLayout = 2
+
+// layoutWithoutScheme is the layout of release 0.12. Its checksum counts as scheme zero, which is
+// right for the state machines that still have that scheme. The others do not compare it.
+const layoutWithoutScheme = 1
 
 // A record describes the run of a member that has stopped.
 type record struct {
 	recordHeader
+	// scheme identifies the way in which the run has computed Results.
+	scheme uint32
 	// skips lists the indices up to Through that the run was set to skip, in ascending order.
 	skips []node.Index
 }
@@ -35,6 +42,7 @@ type recordHeader struct {
 
 func (r *record) encode() []byte {
 	data, _ := binary.Append(nil, binary.LittleEndian, r.recordHeader) // fixed sizes never fail
+	data = binary.LittleEndian.AppendUint32(data, r.scheme)
 	data, _ = binary.Append(data, binary.LittleEndian, r.skips)
 	return data
 }
@@ -42,7 +50,14 @@ func (r *record) encode() []byte {
 // decodeRecord returns the record in data, or the zero record.
 func decodeRecord(data []byte) (r record) {
 	length, err := binary.Decode(data, binary.LittleEndian, &r.recordHeader)
-	if err != nil || r.Layout != recordLayout {
+	if err != nil {
+		return record{}
+	}
+	switch rest := data[length:]; {
+	case r.Layout == recordLayout && len(rest) >= binary.Size(r.scheme):
+		r.scheme = binary.LittleEndian.Uint32(rest)
+		length += binary.Size(r.scheme)
+	case r.Layout != layoutWithoutScheme:
 		return record{}
 	}
 	r.skips = make([]node.Index, (len(data)-length)/binary.Size(r.Through))

@@ -49,9 +49,8 @@ type Machine struct {
 	// HasOwnCodec reports whether the program has chosen the encoding of its values. Equal results
 	// may then have different bytes.
 	HasOwnCodec bool
-	// SumResult returns a checksum of what a correct replay must reproduce of a plain result that
-	// is not empty. If it is nil, that is every byte.
-	SumResult func(result []byte) uint32
+	// ResultChecksum is zero if a correct replay must reproduce every byte of each result.
+	ResultChecksum ResultChecksum
 	// HasCPUBoundViews reports that the WriteTo of its views computes, and seldom waits. Only such
 	// snapshots take turns at the processors.
 	HasCPUBoundViews bool
@@ -62,6 +61,15 @@ type Machine struct {
 	SkipSetting []string
 	// Failures stores the commands that have failed in earlier runs. It may be nil.
 	Failures FailureNotes
+}
+
+// A ResultChecksum covers the part of a result that a correct replay must reproduce.
+type ResultChecksum struct {
+	// Sum returns the checksum of a plain result that is not empty.
+	Sum func(result []byte) uint32
+	// Scheme identifies Sum and the encoding of results, and is not zero. Two runs are compared only
+	// if their schemes are equal.
+	Scheme uint32
 }
 
 // A Provider is one of the library's own state machines.
