@@ -39,7 +39,7 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 		ctx.Send(a.Member, &SnapshotEnded{Meta: meta, Err: err})
 		return nil
 	}
-	a.recordCapture(time.Since(start))
+	a.hashes.stall = time.Since(start)
 	a.recordGap(a.applied)
 	if meta.Index > a.applied { // the old group may have had commands at the skipped indices
 		a.sessions.Suppressed.IdleFrom = 0

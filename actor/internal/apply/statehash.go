@@ -11,14 +11,8 @@ import (
 	"example.com/raftactor/node"
 )
 
-const (
-	// hashCostPerEntry limits the time that a busy member spends on hashes, averaged per entry.
-	hashCostPerEntry = time.Microsecond
-	// leaderStallMax is the time for which a leader may hold up commands for a hash. If capturing
-	// the state takes longer, only the followers hash their states, because no proposal waits for
-	// them. The leader joins in when results differ.
-	leaderStallMax = 100 * time.Millisecond
-)
+// hashCostPerEntry limits the time that a busy member spends on hashes, averaged per entry.
+const hashCostPerEntry = time.Microsecond
 
 // stateHashes decides when the applier hashes the state: on request, and at each multiple of an
 // interval that grows with the cost of a hash. Intervals are ChecksumEntries times a power of two,
@@ -27,8 +21,7 @@ type stateHashes struct {
 	machine machine.StateHasher // or nil
 	// wanted is the index of the newest request, or zero.
 	wanted node.Index
-	// demanded is the index at which a hash is required even if this member leads and its state is
-	// slow to capture, or zero.
+	// demanded is the index at which the leader has asked all members for a hash, or zero.
 	demanded node.Index
 	// stall is the time that the last capture of the state has taken, for a hash or a snapshot.
 	stall time.Duration
@@ -97,28 +90,16 @@ func (a *applier) hash() {
 		a.ctx.Send(a.Member, &same)
 		return
 	}
-	if h.stall > leaderStallMax && a.IsLeader.Load() && h.demanded != a.applied {
-		return
-	}
 	child := &hashActor{hashes: h, member: a.Member}
 	start := time.Now()
 	err := CallMachine("HashState", func() error {
 		child.sum = h.machine.HashState()
 		return nil
 	})
-	a.recordCapture(time.Since(start))
+	h.stall = time.Since(start)
 	child.found = Found{Subject: node.SubjectState, Index: a.applied, Cost: h.stall, Err: err}
 	h.isRunning.Store(true)
 	a.ctx.Spawn(a.ChildProps(a.Member, func() actor.Actor { return child }))
-}
-
-// recordCapture records the time for which a hash or a snapshot has held up the commands.
-func (a *applier) recordCapture(stall time.Duration) {
-	a.hashes.stall = stall
-	isSlow := a.hashes.machine != nil && stall > leaderStallMax
-	if wasSlow := a.Stats.IsCaptureSlow.Swap(isSlow); isSlow && !wasSlow {
-		a.Logger.Info("capturing the state is too slow for a leader to compare it", "took", stall)
-	}
 }
 
 // A hashActor computes the hash of a captured state, reports it, and stops.

@@ -17,13 +17,6 @@ import (
 	"example.com/raftactor/raftpb"
 )
 
-// slowCaptureNote is listed in Status.Notes and not in Status.Problems, because the member works,
-// and still compares the results of commands with its peers.
-const slowCaptureNote = "capturing the state takes over 100 ms, so a leader compares it only " +
-	"after different results, and a member with a wrong state may keep serving: keep large " +
-	"collections in a raftactor.Map, or let Snapshot and HashState of your own state machine " +
-	"return sooner"
-
 // unusedVersionNote is listed in Status.Notes and not in Status.Problems, because the operator may
 // want to keep a rollback possible.
 const unusedVersionNote = "all voters have version %d, but no command has needed it, so " +
@@ -71,7 +64,7 @@ func (r *statusReporter) status() *raftpb.Status {
 	if s.InMemory = r.StorageHooks.IsInMemory; s.InMemory && s.Address != "" {
 		s.Notes = append(s.Notes, "this member keeps its data in memory only")
 	}
-	s.Notes = slices.Concat(s.Notes, r.programNotes(s), r.divergence.Notes(s.Members))
+	s.Notes = slices.Concat(s.Notes, r.versionNotes(s), r.divergence.Notes(s.Members))
 	if notes := r.MachineNotes.Load(); notes != nil {
 		s.Notes = append(s.Notes, (*notes)()...)
 	}
@@ -99,20 +92,14 @@ func (r *statusReporter) status() *raftpb.Status {
 	return s
 }
 
-// programNotes returns the status notes that advise a change to the application. Groups that the
-// library manages for grains (virtual actors) get no notes, because the application does not
-// control their state machines and commands.
-func (r *statusReporter) programNotes(s *raftpb.Status) (notes []string) {
-	if r.Stats.IsCaptureSlow.Load() && len(s.Members) > 1 {
-		notes = append(notes, slowCaptureNote)
-	}
-	if required := s.GetRequiredVersion(); s.GroupVersion > required {
-		notes = append(notes, fmt.Sprintf(unusedVersionNote, s.GroupVersion, required))
-	}
-	if len(notes) > 0 && persystem.IsManaged(r.System, r.Config.Group) {
+// versionNotes returns the status note about an unused version. Groups that the library manages for
+// grains (virtual actors) get none, because the application does not control their commands.
+func (r *statusReporter) versionNotes(s *raftpb.Status) []string {
+	required := s.GetRequiredVersion()
+	if s.GroupVersion <= required || persystem.IsManaged(r.System, r.Config.Group) {
 		return nil
 	}
-	return notes
+	return []string{fmt.Sprintf(unusedVersionNote, s.GroupVersion, required)}
 }
 
 // addDetails adds the fields that GetStatus.Details asks for.

@@ -234,7 +234,7 @@ func TestAnIdleGroupHashesNothing(t *testing.T) {
 	})
 }
 
-func TestASlowHashIsRareAndNotForTheLeader(t *testing.T) {
+func TestASlowHashIsRare(t *testing.T) {
 	slow := func() { time.Sleep(110 * time.Millisecond) }
 	withHashingGroup(t, slow, func(f *actortest.Fixture, leader node.ID, machines hashingJournals) {
 		for range 20 {
@@ -251,10 +251,21 @@ func TestASlowHashIsRareAndNotForTheLeader(t *testing.T) {
 		spawnHashing(f, follower, "wrong")
 		f.Pass(20)
 		expectProblem(f, follower, raftpb.Problem_DIVERGED, "has another state")
-		if got := machines[leader].captures; got != 1 {
-			f.Errorf("got %d captures of the leader, want 1", got)
-		}
 	})
+}
+
+func TestASlowHashShowsAWrongLeader(t *testing.T) {
+	withHashingGroup(t, slowCapture,
+		func(f *actortest.Fixture, wrong node.ID, machines hashingJournals) {
+			f.Apply(wrong, "all members measure their capture")
+			f.Pass(100)
+			machines[wrong].salt = "wrong"
+			f.ApplyMany(wrong, 6000) // earns the budget for the next hash
+			f.Pass(400)
+			if s := f.Status(wrong); s.UnfitReason != causeDiverged {
+				f.Errorf("got %v, want an outvoted member", s)
+			}
+		})
 }
 
 func TestStatesWithoutAComparableHashDoNotDiffer(t *testing.T) {
