@@ -16,9 +16,6 @@ type Member struct {
 	// RestoreReads counts the reads from the snapshots that the state machine restores. It shows
 	// that a long restore advances.
 	RestoreReads atomic.Uint64
-	// IsCaptureSlow is true if capturing the state takes so long that the member would not hash it
-	// while it leads. Written by the applier.
-	IsCaptureSlow atomic.Bool
 	// Sessions is the number of sessions. Written by the applier.
 	Sessions atomic.Int64
 	// Overloaded counts the requests that were rejected because of a full queue.
