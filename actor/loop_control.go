@@ -44,6 +44,9 @@ func (r *raftActor) handleControl(message any) {
 		}
 	case *apply.Found:
 		r.divergence.OnFound(m)
+	case *apply.SnapshotTried:
+		r.divergence.Charge(m.Cost)
+		r.snapshots.OnReport(m)
 	case *apply.EvictionDue:
 		r.requests.OnEvictionDue(m)
 	case *request.Returned:

@@ -105,6 +105,7 @@ type applier struct {
 	versionFrom node.Index
 	batch       batch
 	hashes      stateHashes
+	trials      trials
 	// batchedLeft is the number of queries in the current work item, if that is a batch, that have not
 	// been added to FinishedCount yet.
 	batchedLeft int
@@ -171,6 +172,7 @@ func (a *applier) Receive(ctx actor.Context) {
 		}
 	case *actor.Stopping:
 		a.isStopping.Store(true)
+		a.trials.abandon()
 		a.slow.stop()
 		a.End.Store(a.runEnd())
 	}
@@ -277,6 +279,8 @@ func (a *applier) process(ctx actor.Context, item any) error {
 		}
 		a.headStart.give()
 		return a.takeSnapshot(ctx, item)
+	case TrySnapshot:
+		a.trySnapshot()
 	case *RestoreSnapshot:
 		if err := a.applyCollected(); err != nil {
 			return err

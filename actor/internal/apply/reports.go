@@ -65,3 +65,18 @@ type SnapshotEnded struct {
 
 // IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
 func (*SnapshotEnded) IgnoreDeadLetterLogging() {}
+
+// SnapshotTried reports the end of a trial.
+type SnapshotTried struct {
+	// Index is the applied index of the tried state. It is zero if the trial was needless.
+	Index node.Index
+	// IsAbandoned is true if the trial has no outcome, and must be repeated.
+	IsAbandoned bool
+	// Err is the error that a snapshot would have had, or nil.
+	Err error
+	// Cost is the time that the trial has worked.
+	Cost time.Duration
+}
+
+// IgnoreDeadLetterLogging keeps the message out of Proto.Actor's logs.
+func (*SnapshotTried) IgnoreDeadLetterLogging() {}

@@ -24,6 +24,7 @@ import (
 // restore restores a snapshot. It skips the snapshot if a newer one has replaced it: the work item
 // for the newer one follows, and the file of the older one may be gone.
 func (a *applier) restore(ctx actor.Context, m *RestoreSnapshot) error {
+	a.trials.abandon()
 	meta := m.Meta
 	state, err := a.Storage.OpenSnapshot(meta)
 	if err == nil {

@@ -26,14 +26,9 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 		ctx.Send(a.Member, &SnapshotDeferred{Index: meta.Index, Until: a.storedIndex})
 		return nil
 	}
-	var view machine.View
+	a.trials.abandon()
 	start := time.Now()
-	err := CallMachine("Snapshot", func() (err error) {
-		if view, err = a.machine.Snapshot(); err == nil && view == nil {
-			err = errors.New("the machine returned no snapshot")
-		}
-		return err
-	})
+	view, err := a.captureView()
 	if err != nil {
 		err = fmt.Errorf("raft: taking a snapshot of the machine at %d: %w", meta.Index, err)
 		ctx.Send(a.Member, &SnapshotEnded{Meta: meta, Err: err})
@@ -61,6 +56,17 @@ func (a *applier) takeSnapshot(ctx actor.Context, m *TakeSnapshot) error {
 	}
 	ctx.Spawn(a.ChildProps(a.Member, func() actor.Actor { return writer }))
 	return nil
+}
+
+// captureView calls the state machine's Snapshot.
+func (a *applier) captureView() (view machine.View, err error) {
+	err = CallMachine("Snapshot", func() (err error) {
+		if view, err = a.machine.Snapshot(); err == nil && view == nil {
+			err = errors.New("the machine returned no snapshot")
+		}
+		return err
+	})
+	return view, err
 }
 
 // recordGap records the run of entries without commands, such as the entries of elections, at the

@@ -28,7 +28,7 @@ var applierWorks = sync.Pool{New: func() any { return &Work{} }}
 func NewWork() *Work { return applierWorks.Get().(*Work) }
 
 // Add adds a pointer to a request.Request, a logread.Request, a subscribe.LogChunk, a
-// [TakeSnapshot], a [RestoreSnapshot] or a [Compare], or the value [DropAnswered].
+// [TakeSnapshot], a [RestoreSnapshot] or a [Compare], or the value [TrySnapshot] or [DropAnswered].
 func (w *Work) Add(item any) {
 	w.Items = append(w.Items, item)
 	w.batched += batchedIn(item)
@@ -94,6 +94,9 @@ type TakeSnapshot struct {
 	// First is the first index in the log, and Saved is the index of the log's snapshot.
 	First, Saved node.Index
 }
+
+// TrySnapshot requests the trial of a snapshot. The applier always replies with [SnapshotTried].
+type TrySnapshot struct{}
 
 // DropAnswered drops the requests that have timed out, or whose clients have canceled them. Their
 // index may never be applied.

@@ -1,6 +1,8 @@
 package divergence
 
 import (
+	"time"
+
 	"example.com/raftactor/actor/internal/apply"
 	"example.com/raftactor/actor/internal/applyqueue"
 	"example.com/raftactor/actor/internal/core"
@@ -46,6 +48,9 @@ func (d *Detector) OnResults(c *node.ResultChecksum) { d.results.shareResults(c)
 // OnFound records a local value and sends it to the peers for comparison. The value is either a
 // hash of the state, or a flag that shows whether a command was skipped.
 func (d *Detector) OnFound(m *apply.Found) { d.states.onFound(m) }
+
+// Charge takes the time for the trial of a snapshot from the budget for hashes.
+func (d *Detector) Charge(cost time.Duration) { d.states.spent += cost }
 
 // OnPeer handles a peer's result checksum, state hash, skip flag or request for a hash.
 func (d *Detector) OnPeer(from node.ID, c *node.ResultChecksum) {

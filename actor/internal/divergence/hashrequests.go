@@ -11,8 +11,8 @@ import (
 // Different result checksums do not prove a divergence: equal sets or maps may be encoded as
 // different bytes, and gob numbers its types anew in each process. Only state hashes can show that
 // a member is wrong, but members rarely hash a large state. A member can therefore ask the leader
-// to start a comparison. The leader announces its last log index, which no member has passed and all
-// members will reach, and each member hashes its state there.
+// to start a comparison. The leader announces its last log index, which no member has passed and
+// all members will reach, and each member hashes its state there.
 
 const (
 	// requestTimeoutBase is how long a member keeps asking for a comparison of states.

@@ -92,6 +92,8 @@ type comparisons struct {
 	// costMin is the lower bound for cost. It is zero until tick requests its first hash, and
 	// hashCostMin afterwards.
 	costMin time.Duration
+	// spent is the duration of the last hash, and of the trials of snapshots since then.
+	spent time.Duration
 }
 
 // An ownValue is a state hash or skip flag of this member, together with the peers' answers.
@@ -127,7 +129,7 @@ func (c *comparisons) ticksUntilDue(applied node.Index) int64 {
 // has become idle, in order to hash the state. It returns math.MaxInt64 if no check is needed.
 func (c *comparisons) ticksUntilIdleHash(applied node.Index) int64 {
 	switch {
-	case !c.hashesState() || c.hashBudget() < c.cost:
+	case !c.hashesState() || !c.canAffordHash():
 		return math.MaxInt64
 	case applied != c.applied:
 		return 1
@@ -142,8 +144,7 @@ func (c *comparisons) isIdle() bool {
 }
 
 // tick starts hashing the state if the member is idle or a hash is overdue, provided that the time
-// budget covers the cost of the previous hash. The first hash after a start needs no budget. tick
-// also resends unanswered requests and values.
+// budget allows it. tick also resends unanswered requests and values.
 func (c *comparisons) tick(hasCaughtUp bool) {
 	now := c.Node.Status()
 	if now.Applied != c.applied {
@@ -152,7 +153,7 @@ func (c *comparisons) tick(hasCaughtUp bool) {
 	isOverdue := c.Clock-c.hashedAt >= c.Ticks(idleWaitMax) ||
 		c.hasPassedReplay() && c.costMin == 0
 	if c.hashesState() && hasCaughtUp && c.applied > c.hashed && (c.isIdle() || isOverdue) &&
-		len(now.Configuration.Members) > 1 && c.hashBudget() >= c.cost {
+		len(now.Configuration.Members) > 1 && c.canAffordHash() {
 		c.hashed, c.hashedAt, c.costMin = c.applied, c.Clock, hashCostMin
 		c.applyQueue.Work().Add(&apply.Compare{Subject: node.SubjectState, Index: c.applied})
 	}
@@ -210,10 +211,12 @@ func (c *comparisons) repeat() {
 	}
 }
 
-// hashBudget returns the time that the member may spend on its next hash.
-func (c *comparisons) hashBudget() time.Duration {
-	return time.Duration(c.applied-c.hashed)*idleHashCostPerEntry +
+// canAffordHash reports whether the time budget has grown by the cost of the previous hash, and of
+// the trials of snapshots since then. The first hash after a start needs no budget.
+func (c *comparisons) canAffordHash() bool {
+	budget := time.Duration(c.applied-c.hashed)*idleHashCostPerEntry +
 		time.Duration(c.Clock-c.hashedAt)*c.Config.TickInterval/idleHashTimeDivisor
+	return c.hashed == 0 || budget >= max(c.cost, c.spent)
 }
 
 // onFound records a state hash or skip flag that this member has computed. It compares the value
@@ -221,7 +224,7 @@ func (c *comparisons) hashBudget() time.Duration {
 func (c *comparisons) onFound(m *apply.Found) {
 	if m.Subject == node.SubjectState {
 		c.hashed, c.hashedAt, c.cost = max(c.hashed, m.Index), c.Clock, max(m.Cost, c.costMin)
-		c.hasHashFailed = m.Err != nil
+		c.spent, c.hasHashFailed = m.Cost, m.Err != nil
 	}
 	if panicked, ok := errors.AsType[*apply.MachinePanic](m.Err); ok {
 		c.Logger.Error("hashing the state panicked", "error", m.Err, "stack", panicked.Stack)

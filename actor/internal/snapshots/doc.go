@@ -20,6 +20,7 @@
 //   - No snapshot after a replay that has changed results: withheld.go.
 //   - The snapshot by which the indices jump after a recovery: jump.go.
 //   - The problem SNAPSHOT_FAILED: failures.go, with its causes in stalls.go and damage.go.
+//   - Finding a state that can have no snapshot, before one is due: trials.go.
 //   - Sending and receiving: transfers.go.
 //   - Backups: backup.go. Backups from a full disk: backupstream.go. Backups that fix a state
 //     before they copy it: backupbegin.go. Leaving out the results of sessions: backupresults.go.
@@ -28,6 +29,7 @@
 //
 //   - The snapshots of many groups share a budget for the disk, but none for the CPU. While they
 //     all encode their states at once, a command can wait for some hundred milliseconds.
+//   - A trial that hangs is not reported. It ends the trials, and the next snapshot reports it.
 //   - The status shows a new snapshot one sync before it is durable. A member that stops during
 //     that sync publishes no SnapshotSaved for it.
 //   - A backup cannot begin its snapshot while an ordinary request waits for the running one, or

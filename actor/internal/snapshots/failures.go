@@ -44,11 +44,7 @@ func (s *ownSnapshots) onFailed(m *apply.SnapshotEnded) {
 }
 
 func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {
-	args := []any{"index", uint64(m.Meta.Index), "error", m.Err}
-	if panicked, ok := errors.AsType[*apply.MachinePanic](m.Err); ok {
-		args = append(args, "stack", panicked.Stack)
-	}
-	s.Logger.Error("snapshot failed", args...)
+	s.logFailure("snapshot failed", m.Meta.Index, m.Err)
 	s.lastFailure = fmt.Sprintf("no snapshot was taken, and the log keeps growing: %v", m.Err)
 	s.wasDiskFull = oserror.IsFull(m.Err)
 	s.updateProblem()
@@ -56,6 +52,14 @@ func (s *ownSnapshots) reportFailure(m *apply.SnapshotEnded) {
 		Group: s.Config.Group, Member: s.Config.ID, Index: m.Meta.Index,
 		Err: m.Err,
 	})
+}
+
+func (s *ownSnapshots) logFailure(message string, index node.Index, err error) {
+	args := []any{"index", uint64(index), "error", err}
+	if panicked, ok := errors.AsType[*apply.MachinePanic](err); ok {
+		args = append(args, "stack", panicked.Stack)
+	}
+	s.Logger.Error(message, args...)
 }
 
 // onStalled updates the problem SNAPSHOT_FAILED when the running snapshot stalls, or when the stall
@@ -87,6 +91,9 @@ func (s *ownSnapshots) updateProblem() {
 		s.reportEffectOf(raftpb.Problem_DISK_NEARLY_FULL, "%s", s.lastFailure)
 	case s.lastFailure != "":
 		s.Problems.Report(raftpb.Problem_SNAPSHOT_FAILED, 0, "%s", s.lastFailure)
+	case s.trials.failure != nil:
+		s.Problems.Report(raftpb.Problem_SNAPSHOT_FAILED, 0, "the state can have no snapshot, so "+
+			"backups fail, and the log will keep growing: %v", s.trials.failure)
 	default:
 		s.Problems.Resolve(raftpb.Problem_SNAPSHOT_FAILED)
 	}

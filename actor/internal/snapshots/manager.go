@@ -1,8 +1,6 @@
 package snapshots
 
 import (
-	"math"
-
 	"github.com/asynkron/protoactor-go/actor"
 
 	"example.com/raftactor/actor/internal/apply"
@@ -53,7 +51,7 @@ func (m *Manager) Start() { m.own.beginJump() }
 func IsReport(message any) bool {
 	switch message.(type) {
 	case compactionNeeded, snapshotDamaged, snapshotStalled, snapshotWithheld, apply.Replayed,
-		*apply.SnapshotEnded, *apply.SnapshotDeferred, *apply.Restored,
+		*apply.SnapshotEnded, *apply.SnapshotDeferred, *apply.SnapshotTried, *apply.Restored,
 		*transfer.Sent, *transfer.Received:
 		return true
 	}
@@ -77,6 +75,8 @@ func (m *Manager) OnReport(message any) {
 		m.own.onEnded(report)
 	case *apply.SnapshotDeferred:
 		m.own.onDeferred(report)
+	case *apply.SnapshotTried:
+		m.own.onTried(report)
 	case *apply.Restored:
 		m.own.onRestored(report)
 	case *transfer.Sent:
@@ -95,13 +95,13 @@ func (m *Manager) OnPeer(e *node.PeerEnvelope) {
 	}
 }
 
-// Tick advances the transfers, and starts a scheduled snapshot once the state machine has applied
-// the required index.
+// Tick advances the transfers, and starts a snapshot or a trial that is due.
 func (m *Manager) Tick() {
 	m.transfers.tick()
 	m.own.takeIfDue(m.own.applyQueue.Applied())
 	m.own.takeWithheld()
 	m.own.advanceJump()
+	m.own.tryIfDue()
 }
 
 // TicksUntilDue returns the number of ticks after which the raft actor must call Tick.
@@ -109,7 +109,7 @@ func (m *Manager) TicksUntilDue() int64 {
 	if m.transfers.isBusy() || m.own.isJumping() {
 		return 1
 	}
-	return math.MaxInt64
+	return m.own.ticksUntilTrial()
 }
 
 // AwaitsDisk reports whether a saved snapshot waits for a sync of the log.

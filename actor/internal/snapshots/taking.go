@@ -26,6 +26,7 @@ type ownSnapshots struct {
 	applyQueue    *applyqueue.Queue
 	replay        *replay.Check
 	confirmations confirmations
+	trials        trials
 
 	// requests lists the snapshot requests. Each waits for a snapshot that covers its Index.
 	requests []*request.Request
@@ -179,6 +180,7 @@ func (s *ownSnapshots) adopt(m *apply.SnapshotEnded) {
 	s.confirmations.onRecordWritten()
 	s.replay.OnSnapshotSaved(m.Meta.Index)
 	s.limitKeptLog(m.Meta.Index)
+	s.trials.onSnapshotSaved(m.Meta.Index, s.Clock)
 	s.lastFailure = ""
 	s.updateProblem()
 	s.serveSnapshotRequests()
@@ -226,7 +228,8 @@ func (s *ownSnapshots) onRestored(m *apply.Restored) {
 			"the member has built its state from the log: %v", m.Index, m.Err)
 		s.dueAt, s.wasDiskFull = m.Index+1, false
 	case !m.IsKept:
-		s.lastFailure = "" // a snapshot from the leader has compacted the log
+		// A snapshot from the leader has compacted the log, and has replaced the tried state.
+		s.lastFailure, s.trials.failure = "", nil
 		s.Publish(&event.SnapshotRestored{
 			Group: s.Config.Group, Member: s.Config.ID, Index: m.Index,
 		})

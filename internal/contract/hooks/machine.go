@@ -51,6 +51,9 @@ type Machine struct {
 	HasOwnCodec bool
 	// ResultChecksum is zero if a correct replay must reproduce every byte of each result.
 	ResultChecksum ResultChecksum
+	// NeedsSnapshotTrials reports that Snapshot or its view may refuse a state, and that they have
+	// no effect. The member then tries snapshots between the real ones, to report a refusal early.
+	NeedsSnapshotTrials bool
 	// HasCPUBoundViews reports that the WriteTo of its views computes, and seldom waits. Only such
 	// snapshots take turns at the processors.
 	HasCPUBoundViews bool
@@ -67,8 +70,8 @@ type Machine struct {
 type ResultChecksum struct {
 	// Sum returns the checksum of a plain result that is not empty.
 	Sum func(result []byte) uint32
-	// Scheme identifies Sum and the encoding of results, and is not zero. Two runs are compared only
-	// if their schemes are equal.
+	// Scheme identifies Sum and the encoding of results, and is not zero. Two runs are compared
+	// only if their schemes are equal.
 	Scheme uint32
 }
 

@@ -163,7 +163,7 @@ func TestAReplayIgnoresChangesOfTypesThatKeepTheValues(t *testing.T) {
 		"an unused array":  {replayDiffers(t, before, returning(withArray{transfer: old})), false},
 		"an unused set":    {replayDiffers(t, before, returning(withSet{transfer: old})), false},
 		"an enum in a list": {
-			replayDiffers(t, returning([]transfer{old}), returning([]staged{{transfer: old}})), false,
+			replayDiffers(t, returning([]transfer{old}), returning([]staged{{old, false}})), false,
 		},
 		"a field with a Codec": {
 			replayWithDiffers(t, xmlCodec{}, before, returning(staged{transfer: old})), false,

@@ -73,7 +73,7 @@ func TestOnlyLocalReadsKeepTheOldStateWhileASnapshotIsRestored(t *testing.T) {
 						statesKept.Add(1)
 					}
 				}})
-				time.Sleep(10 * time.Second)
+				time.Sleep(5 * time.Second) // less than until a trial decodes a state
 				if readsLocally {
 					_, err := c.ReadLocal(patient(t), 0, func(*largeTotal) {})
 					must(t, err)

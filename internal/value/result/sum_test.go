@@ -54,8 +54,8 @@ func TestDifferentValuesHaveDifferentSums(t *testing.T) {
 
 const (
 	smallObject  = `{"Balance":4711,"Owner":"ann"}`
-	nestedObject = `{"ID":1234567,"Owner":"ann","At":"2027-01-10T11:45:04Z","Paid":false,"Lines":[` +
-		`{"Name":"tea","Count":2,"Price":4.99},{"Name":"rum","Count":1,"Price":24.5},` +
+	nestedObject = `{"ID":1234567,"Owner":"ann","At":"2027-01-10T11:45:04Z","Paid":false,` +
+		`"Lines":[{"Name":"tea","Count":2,"Price":4.99},{"Name":"rum","Count":1,"Price":24.5},` +
 		`{"Name":"salt","Count":12,"Price":0.79}]}`
 )
 
