@@ -84,8 +84,8 @@ func (a *applier) addResult(index node.Index, s *step) {
 		a.endComparison(ReplayUncompared)
 		return
 	}
-	result, isRetry := s.reply.PlainResult(), s.kind == stepDuplicate
-	if block := a.results.add(index, a.compared(s), isRetry); block != nil {
+	result, isRetry := a.compared(s), s.kind == stepDuplicate
+	if block := a.results.add(index, result, isRetry); block != nil {
 		a.ctx.Send(a.Member, block)
 	}
 	if !isRetry && len(result) > 0 {

@@ -68,7 +68,7 @@ type Machine struct {
 
 // A ResultChecksum covers the part of a result that a correct replay must reproduce.
 type ResultChecksum struct {
-	// Sum returns the checksum of a plain result that is not empty.
+	// Sum returns the checksum of a plain result that is not empty, or of its ComparedResult.
 	Sum func(result []byte) uint32
 	// Scheme identifies Sum and the encoding of results, and is not zero. Two runs are compared
 	// only if their schemes are equal.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -153,6 +154,11 @@ func TestAReplayIgnoresChangesOfTypesThatKeepTheValues(t *testing.T) {
 		transfer
 		Seen unsortedSet
 	}
+	type mean struct{ Mean float64 }
+	type notedMean struct {
+		Mean float64
+		Note string
+	}
 	old := transfer{1, 2}
 	before := returning(old)
 	for name, c := range map[string]struct{ got, want bool }{
@@ -164,6 +170,10 @@ func TestAReplayIgnoresChangesOfTypesThatKeepTheValues(t *testing.T) {
 		"an unused set":    {replayDiffers(t, before, returning(withSet{transfer: old})), false},
 		"an enum in a list": {
 			replayDiffers(t, returning([]transfer{old}), returning([]staged{{old, false}})), false,
+		},
+		"a field beside NaN": {
+			replayDiffers(t, returning(mean{math.NaN()}), returning(notedMean{Mean: math.NaN()})),
+			false,
 		},
 		"a field with a Codec": {
 			replayWithDiffers(t, xmlCodec{}, before, returning(staged{transfer: old})), false,
