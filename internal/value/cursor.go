@@ -76,7 +76,7 @@ func (c cursor) checkGroup(to *subscriber) error {
 			c.index))
 	}
 	return startError(fmt.Sprintf("the cursor is of another group (ID %016x, not %016x), perhaps "+
-		"from before this one was restored, recovered or bootstrapped again", c.group, to.groupID))
+		"from before this one was %s", c.group, to.groupID, replacements))
 }
 
 // cursorTexts formats cursors into shared blocks, so that many texts need only one allocation. The

@@ -35,3 +35,7 @@ func Target(last node.Index, lastTime int64, now time.Time) node.Index {
 	}
 	return last + blindDistance + node.Index(elapsed)
 }
+
+// LiesBetween reports whether a group's first jump separates two indices. No log grows that far by
+// itself, but an import can begin there.
+func LiesBetween(low, high node.Index) bool { return low < clockMicrosMin && high > clockMicrosMin }

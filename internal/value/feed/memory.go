@@ -120,6 +120,7 @@ func (h *History) isArchived(b *memoryBlock) bool {
 
 func (h *History) drop(k int) {
 	b := h.blocks[k]
+	h.recordDrop(b)
 	copy(h.blocks[1:], h.blocks[:k])
 	h.blocks[0] = nil
 	h.blocks, h.bytes = h.blocks[1:], h.bytes-b.size()

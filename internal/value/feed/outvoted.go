@@ -26,6 +26,7 @@ func (h *History) SetOutvoted(isOutvoted bool) {
 // those that they have already fetched. The caller holds mu.
 func (h *History) distrust(through hooks.Position) {
 	h.end = through
+	h.recordLoss(through, Outvoted)
 	h.trustedAfter.Store(uint64(through.Index))
 	h.wake()
 }
