@@ -15,6 +15,30 @@ func TestTheTextOfACursorIsFrozen(t *testing.T) {
 	}
 }
 
+func TestTheTextOfALongCursorIsFrozen(t *testing.T) {
+	const text = "fedcba9876543211+000000000000002a-18f4a3c2b1d0e9f8"
+	want := cursor{group: 0xfedcba9876543211, index: 42, time: 0x18f4a3c2b1d0e9f8}
+	if got, err := parseCursor(text); got != want || err != nil {
+		t.Errorf("got %+v, %v, want %+v", got, err, want)
+	}
+	invalid := []string{
+		text + "0",
+		"fedcba9876543211-000000000000002a-18f4a3c2b1d0e9f8",
+		"fedcba9876543211+000000000000002a-18f4a3c2b1d0e9fg",
+		"fedcba9876543211+000000000000002a-0000000000000000",
+		"fedcba9876543211+0000000000000000-18f4a3c2b1d0e9f8",
+		"0000000000000000+000000000000002a-18f4a3c2b1d0e9f8",
+	}
+	for length := 1; length < len(text); length++ {
+		invalid = append(invalid, text[:length])
+	}
+	for _, text := range invalid {
+		if got, err := parseCursor(text); err == nil {
+			t.Errorf("got %+v for %s, want an error", got, text)
+		}
+	}
+}
+
 func TestCursorsShareAllocationsAndStayUnchanged(t *testing.T) {
 	var texts cursorTexts
 	all := make([]string, 0, 101)
