@@ -40,7 +40,7 @@ var (
 	ErrOutcomeCompacted = raftpb.ErrOutcomeCompacted
 	// ErrStopped: the member has stopped or failed, or there is no such actor.
 	ErrStopped = raftpb.ErrStopped
-	// ErrInvalid: the request is invalid.
+	// ErrInvalid: the request is invalid, or cannot be encoded. A retry fails, too.
 	ErrInvalid = raftpb.ErrInvalid
 	// ErrQueryFailed: the state machine returned an error for the query.
 	ErrQueryFailed = raftpb.ErrQueryFailed

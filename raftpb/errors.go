@@ -45,7 +45,7 @@ var (
 	ErrOutcomeCompacted error = codeError(Code_OUTCOME_COMPACTED)
 	// ErrStopped: the member has stopped or failed, or there is no such actor.
 	ErrStopped error = codeError(Code_STOPPED)
-	// ErrInvalid: the request is invalid.
+	// ErrInvalid: the request is invalid, or cannot be encoded. A retry fails, too.
 	ErrInvalid error = codeError(Code_INVALID)
 	// ErrQueryFailed: the state machine returned an error for the query.
 	ErrQueryFailed error = codeError(Code_QUERY_FAILED)

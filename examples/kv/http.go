@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
@@ -83,10 +82,6 @@ func (a *api) list(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	keys := keyRange{r.PathValue("prefix"), query.Get("after"), limit}
-	if !utf8.ValidString(keys.Prefix) || !utf8.ValidString(keys.After) {
-		http.Error(w, "invalid key: want UTF-8", http.StatusBadRequest)
-		return
-	}
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
 	found, err := list.Get(ctx, a.kv, keys)
@@ -104,8 +99,8 @@ func (a *api) list(w http.ResponseWriter, r *http.Request) {
 func (a *api) write(w http.ResponseWriter, r *http.Request) {
 	expected, err := expectedRevision(r.Header)
 	key := r.PathValue("key")
-	if err != nil || !utf8.ValidString(key) { // JSON would replace invalid bytes
-		http.Error(w, "invalid condition or key", http.StatusBadRequest)
+	if err != nil {
+		http.Error(w, "invalid condition", http.StatusBadRequest)
 		return
 	}
 	ttl, err := parseTTL(r)
@@ -170,11 +165,15 @@ func expectedRevision(h http.Header) (*uint64, error) {
 	return &revision, err
 }
 
-// fail reports an error of the group. After status 503, the request had no effect, and can be sent
-// again. After 504, a write may have been applied, or may still be.
+// fail reports an error of the group. Status 400 is for input that cannot be encoded, such as a key
+// with invalid UTF-8. After 503, the request had no effect, and can be sent again. After 504, a
+// write may have been applied, or may still be.
 func fail(w http.ResponseWriter, err error) {
 	status := http.StatusGatewayTimeout
-	if errors.Is(err, raft.ErrNotApplied) {
+	switch {
+	case errors.Is(err, raft.ErrInvalid):
+		status = http.StatusBadRequest
+	case errors.Is(err, raft.ErrNotApplied):
 		status = http.StatusServiceUnavailable
 		w.Header().Set("Retry-After", "1")
 	}

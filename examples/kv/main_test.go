@@ -110,7 +110,7 @@ func TestAPI(t *testing.T) {
 
 	large := strings.Repeat("m", valueBytesMax+1)
 	b.expect(413, "http: request body too large", "PUT", "/kv/fruit/melon", large)
-	b.expect(400, "invalid condition or key", "PUT", "/kv/fruit", "", "If-Match", "*")
+	b.expect(400, "invalid condition", "PUT", "/kv/fruit", "", "If-Match", "*")
 
 	b.stop()
 	c.stop()
@@ -135,6 +135,11 @@ func TestListsAndKeysThatExpire(t *testing.T) {
 		`{"key":"b/2","value":"","revision":3}],"more":true}`, "GET", "/list/b/?limit=2", "")
 	p.expect(200, `{"revision":5,"entries":[{"key":"b/3","value":"","revision":4}],"more":false}`,
 		"GET", "/list/b/?limit=2&after=b/2", "")
+	for path, method := range map[string]string{"/kv/b%FF": "PUT", "/list/b%FF": "GET"} {
+		if got := p.send(method, path, ""); got.StatusCode != 400 {
+			t.Errorf("%s %s: got %s, want status 400", method, path, got.Status)
+		}
+	}
 	p.expect(400, "invalid limit: want 1 to 1000", "GET", "/list/?limit=1001", "")
 	p.expect(400, "invalid ttl: want a PUT, and a time such as 30s, of at most ten years",
 		"PUT", "/kv/a?ttl=30", "")

@@ -15,17 +15,17 @@ func (e *Encoding) encodeWithin(
 	v any, usualBytesMax int, receiverLimit func() int,
 ) ([]byte, error) {
 	if e.own != nil {
-		return e.encodeOwnCommand(v)
+		return e.EncodeCommand(v)
 	}
 	data, err := e.settings.MarshalCommandWithin(v, usualBytesMax)
 	if !errors.Is(err, codec.ErrTooLarge) {
-		return data, err
+		return data, invalid(err)
 	}
 	limit := receiverLimit()
 	if limit > usualBytesMax {
 		data, err = e.settings.MarshalCommandWithin(v, limit)
 		if !errors.Is(err, codec.ErrTooLarge) {
-			return data, err
+			return data, invalid(err)
 		}
 	}
 	rejected := &raft.Rejected{
