@@ -19,7 +19,7 @@ import (
 // Set on the copy, assign the copy back.
 //
 // A Map has the same encoding as a map[K]V. You can change one into the other in a group that has
-// data.
+// data. For a UUID as the key, use its String, which has the same order and the same encoding.
 //
 // # Rules for entries
 //
