@@ -118,6 +118,8 @@ type source struct {
 	// stamp is the white space that the default encoding may append to a command. On a group's first
 	// command, it decides how the group decodes time zones: see codec.Stamp.
 	stamp string
+	// flaw is the result of program.flaw.
+	flaw error
 }
 
 // valueSource returns the source of a value. The import may be nil.

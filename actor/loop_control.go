@@ -37,6 +37,7 @@ func (r *raftActor) handleControl(message any) {
 			r.MachineNotes.Store(&r.Machine.Notes)
 		}
 		r.divergence.OnMachineStarted()
+		r.snapshots.OnReport(m)
 		// An in-memory state machine may apply committed entries before the local log is synced. A
 		// durable state machine may not, because it could be ahead of the log after a crash.
 		if r.Machine.Durable == nil {

@@ -50,3 +50,6 @@ func (h machineHistory) GroupID() uint64 { return h.hub.GroupID() }
 
 // HasBegunEmpty implements [hooks.History].
 func (h machineHistory) HasBegunEmpty() bool { return h.health.Group().HasBegunEmpty }
+
+// IsRecentGroup implements [hooks.History].
+func (h machineHistory) IsRecentGroup() bool { return h.health.Group().LoggedID.IsRecent() }

@@ -151,3 +151,21 @@ func TestAnUnfitStateIsReportedWithAdviceThatAGrainCanFollow(t *testing.T) {
 		e.client().awaitProblem(e.T, `kind "account" cannot start: the state type`)
 	})
 }
+
+func TestAFlawDiscardsATurnInANewCluster(t *testing.T) {
+	simulateAlone(t, func(e *estate) {
+		var days map[time.Time]int
+		day := time.Date(2027, 3, 26, 0, 0, 0, 0, time.FixedZone("CET", 3600))
+		e.account.set(func(ctx actor.Context) bool {
+			switch ctx.Message().(type) {
+			case *actor.Started:
+				Keep(ctx, &days)
+			case *wrapperspb.StringValue:
+				days = map[time.Time]int{day: 1}
+				ctx.Respond(wrapperspb.String("{}"))
+			}
+			return false
+		})
+		e.expectDiscarded("ann", "tea", "call UTC")
+	})
+}

@@ -2,8 +2,13 @@ package node
 
 import "fmt"
 
-// newGroupID returns a random group id, which is never zero.
-func (n *Node) newGroupID() GroupID { return GroupID(n.rng.next() | 1) }
+// newGroupID returns a random group id, which is even, and never zero.
+func (n *Node) newGroupID() GroupID { return GroupID(n.rng.next()&^1 | 2) }
+
+// IsRecent reports whether a release after 0.12 has bootstrapped the group with an empty state, so
+// that it has inherited no data from an earlier release. The ids of earlier releases are odd, and
+// so are the ids that a restore, a recovery or an import assigns.
+func (g GroupID) IsRecent() bool { return g != 0 && g%2 == 0 }
 
 // updateGroup sets the group id when a configuration is committed. Only a configuration that
 // contains this member counts: the log of a group that was recovered begins with configurations of

@@ -49,9 +49,9 @@ const rounds = 8
 func Check[S, C, R any](o raftactor.Options, apply func(*S, C) (R, error), commands ...C) error {
 	if o.Codec == nil {
 		err := errors.Join(
-			codec.Check(reflect.TypeFor[S](), "state"),
-			codec.Check(reflect.TypeFor[C](), "command"),
-			codec.Check(reflect.TypeFor[R](), "result"))
+			checkType(reflect.TypeFor[S](), "state"),
+			checkType(reflect.TypeFor[C](), "command"),
+			checkType(reflect.TypeFor[R](), "result"))
 		if err != nil {
 			return fmt.Errorf("raftactortest: %w", err)
 		}
@@ -69,4 +69,12 @@ func Check[S, C, R any](o raftactor.Options, apply func(*S, C) (R, error), comma
 		return fmt.Errorf("raftactortest: %w", err)
 	}
 	return nil
+}
+
+// checkType returns the error with which a new group would refuse a type.
+func checkType(t reflect.Type, role string) error {
+	if err := codec.Check(t, role); err != nil {
+		return err
+	}
+	return codec.TypeFlaw(t, role)
 }

@@ -351,6 +351,9 @@ func (r *run[S, C, R]) restore(image *codec.Image) (*S, error) {
 	if err := image.Verify(io.Discard); err != nil {
 		return nil, err
 	}
+	if flaw := image.Flaw(); flaw != nil {
+		return nil, flaw
+	}
 	restored := new(S)
 	_, err := codec.Settings{}.Decode(&data, restored, false)
 	return restored, err

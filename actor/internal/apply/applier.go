@@ -238,6 +238,9 @@ func (a *applier) setMachine(m *hooks.Machine) error {
 		a.storedIndex = m.Durable.AppliedIndex()
 	}
 	a.sessions.DropsData = m.Durable != nil || m.Batch != nil
+	if m.SetIsRecentGroup != nil {
+		m.SetIsRecentGroup(a.History.IsRecentGroup)
+	}
 	if m.History != nil {
 		m.History.SetHistory(a.History)
 		if j := a.Jump; j.To != 0 && !j.IsRestore {

@@ -95,8 +95,21 @@ func (s *ownSnapshots) updateProblem() {
 		s.Problems.Report(raftpb.Problem_SNAPSHOT_FAILED, 0, "the state can have no snapshot, so "+
 			"backups fail, and the log will keep growing: %v", s.trials.failure)
 	default:
-		s.Problems.Resolve(raftpb.Problem_SNAPSHOT_FAILED)
+		s.reportFlaw()
 	}
+}
+
+// reportFlaw reports SNAPSHOT_FAILED if a restore would change the state, and otherwise resolves
+// the problem.
+func (s *ownSnapshots) reportFlaw() {
+	if s.Machine != nil && s.Machine.Flaw != nil {
+		if flaw := s.Machine.Flaw(); flaw != nil {
+			s.Problems.Report(raftpb.Problem_SNAPSHOT_FAILED, 0,
+				"a snapshot does not restore the state exactly: %v", flaw)
+			return
+		}
+	}
+	s.Problems.Resolve(raftpb.Problem_SNAPSHOT_FAILED)
 }
 
 // reportEffectOf reports SNAPSHOT_FAILED with a suspected cause. The status names that cause only

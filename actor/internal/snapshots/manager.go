@@ -61,6 +61,8 @@ func IsReport(message any) bool {
 // OnReport handles a message about a snapshot from the storage, the applier or a transfer.
 func (m *Manager) OnReport(message any) {
 	switch report := message.(type) {
+	case *apply.Started:
+		m.own.updateProblem()
 	case compactionNeeded:
 		m.own.compact()
 	case snapshotDamaged:

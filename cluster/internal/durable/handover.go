@@ -112,6 +112,7 @@ var _ hooks.Provider = machine{}
 func (m machine) SetHooks(h *hooks.Machine) {
 	h.Yielder, h.SetScratch, h.HasCPUBoundViews = m, m.setScratch, true
 	h.Notes = m.service.notes
+	h.SetIsRecentGroup = func(isRecent func() bool) { m.slot.isRecentGroup.Store(&isRecent) }
 }
 
 // Apply implements [raft.Machine].

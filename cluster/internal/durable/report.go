@@ -65,13 +65,18 @@ func (pl *partitionLeader) failureAt(key store.LetterKey) Failure {
 	}
 }
 
-// unfitKinds returns the kinds of this process whose states cannot be saved.
+// unfitKinds returns the kinds of this process whose states cannot be saved, or have a flaw.
 func (s *Service) unfitKinds() (problems []string) {
 	for _, name := range s.Kinds {
 		if err := s.kinds[name].unfitState.Load(); err != nil {
 			problems = append(problems,
 				fmt.Sprintf("the grains of the durable kind %q cannot start: %s", name,
 					textOf(*err)))
+		}
+		if flaw := s.kinds[name].flaw.Load(); flaw != nil {
+			problems = append(problems,
+				fmt.Sprintf("the grains of the durable kind %q do not restore their states exactly: %s",
+					name, textOf(*flaw)))
 		}
 	}
 	return problems

@@ -33,6 +33,8 @@ type History interface {
 	// HasBegunEmpty reports whether the member knows that the group with the ID from GroupID was
 	// bootstrapped without data, and neither restored, recovered nor imported.
 	HasBegunEmpty() bool
+	// IsRecentGroup returns [node.GroupID.IsRecent] for the member's group.
+	IsRecentGroup() bool
 }
 
 // A Moment is a point in time at a member, which can be compared with the time at which an entry

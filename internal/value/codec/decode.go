@@ -72,6 +72,7 @@ type decoder struct {
 	skippedNames []string
 
 	origin    Origin // read from the start of a state
+	isStrict  bool   // the state begins with strictMark
 	labelled  labelledValues
 	isInEntry bool // decoding an entry of a collection
 	// scratch, if not nil, provides the memory for decoded strings and byte slices. The caller

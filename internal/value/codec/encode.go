@@ -107,10 +107,11 @@ func newEncoder(m mode, root string) *encoder {
 	return e
 }
 
-// sibling returns a new encoder with the same mode and checks as e.
+// sibling returns a new encoder with the same mode and checks as e. It looks for no flaws.
 func (e *encoder) sibling() *encoder {
 	other := newEncoder(e.mode, "")
 	other.readBack, other.reach, other.depthMax = e.readBack, e.reach, e.depthMax
+	other.flaws = nil
 	return other
 }
 

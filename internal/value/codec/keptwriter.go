@@ -63,7 +63,7 @@ type keptWriter struct {
 
 func (w *keptWriter) encode(s Settings, state any) ([]byte, error) {
 	s.kept = w
-	return s.marshalState(state)
+	return w.from.marshal(s, state)
 }
 
 // beginPass resets the writer for a new pass over the state.
