@@ -18,6 +18,8 @@ type sharing struct {
 	// byFields lists the types that are written field by field, without their methods, and without
 	// flattening.
 	byFields map[reflect.Type]bool
+	// slices lists the slices that occur more than once in the parts that are encoded at once.
+	slices []memoryID
 }
 
 // errMerged ends a pass that has merged two regions.
@@ -35,26 +37,43 @@ var errInnerPointer = errors.New("a restored state would have a separate copy: s
 // gets an entry can share its references, because a collection that a cache can reach is linked.
 // Pinning an entry needs exclusive access, too.
 func findSharing(p *plan, v reflect.Value, found func(Collection)) (sharing, error) {
-	if !p.mayAlias() {
-		return sharing{linked: linkedIn(p)}, nil
+	return scanState(p, v, found, p.mayAlias())
+}
+
+// scanState is findSharing, but looks only at the slices unless followsPointers is true.
+func scanState(
+	p *plan, v reflect.Value, found func(Collection), followsPointers bool,
+) (s sharing, err error) {
+	var trackers []touchTracker
+	if s.linked = linkedIn(p); followsPointers {
+		if s, trackers, err = findAliases(p, v, found != nil); err != nil {
+			return s, err
+		}
 	}
-	f := aliasFinder{aliasScan: newAliasScan(true), root: typedValue{p, v}, mayPin: found != nil}
-	defer f.release()
-	f.skipsUntouched = found != nil
-	err := f.mergeRegions()
-	if err == nil {
-		err = f.checkInnerPointers()
-	}
-	if err == nil && !f.linksEntries(p) && len(f.byFields) == 0 {
-		for _, tracker := range f.trackers {
+	trackers = append(trackers, s.addSlices(p, v, found != nil)...)
+	if !s.linksEntries(p) && len(s.byFields) == 0 {
+		for _, tracker := range trackers {
 			found(tracker)
 			tracker.ResetTouched()
-			for _, entry := range f.pinned[tracker] {
+			for _, entry := range s.pinned[tracker] {
 				tracker.Touch(entry.key)
 			}
 		}
 	}
-	return f.sharing, err
+	return s, nil
+}
+
+// findAliases returns the sharing for the pointers and maps of a state, and the collections of which
+// it has scanned only the touched entries.
+func findAliases(p *plan, v reflect.Value, isExclusive bool) (sharing, []touchTracker, error) {
+	f := aliasFinder{aliasScan: newAliasScan(true), root: typedValue{p, v}, mayPin: isExclusive}
+	defer f.release()
+	f.skipsUntouched = isExclusive
+	err := f.mergeRegions()
+	if err == nil {
+		err = f.checkInnerPointers()
+	}
+	return f.sharing, f.trackers, err
 }
 
 // linksEntries reports whether a scan has linked a collection that the type p alone does not link.
@@ -67,10 +86,11 @@ func canFreeze(p *plan, v reflect.Value, found func(Collection)) (except pins, o
 	if linkedIn(p).has(linkedByCaches) {
 		return nil, false
 	}
-	if !p.mayAlias() || !p.mayShareEntries() {
+	mayShareEntries := p.mayAlias() && p.mayShareEntries()
+	if r := routeOf(p); !mayShareEntries && (r == nil || !r.hasCollections) {
 		return nil, true
 	}
-	s, err := findSharing(p, v, found)
+	s, err := scanState(p, v, found, mayShareEntries)
 	return s.pinned, err == nil && !s.linksEntries(p)
 }
 
@@ -146,7 +166,7 @@ func (f *aliasFinder) mergeRegions() error {
 		err = f.run(f.root.plan, f.root.value, 0)
 	}
 	if err == nil {
-		f.pinned = f.entriesOf(f.toPin)
+		f.pinned = f.pin(f.toPin, nil)
 	}
 	if errors.Is(err, errSplit) {
 		path := f.path()

@@ -46,10 +46,8 @@ type aliasScan struct {
 	visits map[location]visit
 	pass   int32
 
-	region     region
-	entryCount region
-	// scanned lists the collections whose entries are regions.
-	scanned []scannedCollection
+	region region
+	frozenEntries
 	// owners contains the value of each negative region, in the order -1, -2 and so on.
 	owners []typedValue
 	// postponed contains the references that were met below segmentDepthMax.
@@ -97,8 +95,8 @@ func (s *aliasScan) release() {
 func (s *aliasScan) run(p *plan, v reflect.Value, r region) error {
 	s.start(p.name, stateDepthMax)
 	s.pass++
-	s.region, s.entryCount, s.owners, s.postponed = r, 0, nil, nil
-	s.trackers, s.scanned = nil, nil
+	s.region, s.owners, s.postponed = r, nil, nil
+	s.trackers, s.frozenEntries = nil, frozenEntries{}
 	if r < 0 {
 		s.owners = []typedValue{{p, v}}
 	}
@@ -289,12 +287,11 @@ func (s *aliasScan) collection(p *plan, c Collection) (err error) {
 		entries, s.trackers = tracker.Touched, append(s.trackers, tracker)
 	}
 	if isFrozen {
-		s.scanned = append(s.scanned, scannedCollection{c, p, s.entryCount + 1, entries})
+		s.begin(c, p, entries)
 	}
 	entries(func(key, value reflect.Value) bool {
 		if isFrozen {
-			s.entryCount++
-			s.region = s.entryCount
+			s.region = s.next()
 		}
 		if err = s.entry(p, key, value); err != nil {
 			s.keepKeys()

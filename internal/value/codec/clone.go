@@ -12,9 +12,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Clone returns a deep copy of v. Pointers and maps that are shared within v are shared in the same
-// way within the copy. The keys of maps are not copied deeply. Use Clone only for types that
-// canClone accepts.
+// Clone returns a deep copy of v. Pointers, maps and slices that are shared within v are shared in
+// the same way within the copy. The keys of maps are not copied deeply. Use Clone only for types
+// that canClone accepts.
 func Clone[T any](v T) T {
 	if !HasReferences[T]() {
 		return v
@@ -72,6 +72,9 @@ type layout struct {
 	hasReferences bool
 	form          form
 	size          uintptr
+	typeAddress   uintptr
+	// hasIdentities is true if a value may contain a reference that gets the label of a pointer.
+	hasIdentities func() bool
 	fields        []fieldLayout // the fields of a struct that contain references
 	// elem returns the layout of the elements of a pointer, a slice, an array or a map.
 	elem func() *layout
@@ -88,7 +91,10 @@ func layoutOf(t reflect.Type) *layout {
 	if l, ok := layouts.Load(t); ok {
 		return l.(*layout)
 	}
-	l := &layout{form: formOf(t), size: t.Size()}
+	l := &layout{form: formOf(t), size: t.Size(), typeAddress: typeAddress(t)}
+	l.hasIdentities = sync.OnceValue(func() bool {
+		return planOf(t).holdsReferences() || planOf(t).isRecursive
+	})
 	l.elem = sync.OnceValue(func() *layout { return layoutOf(t.Elem()) })
 	switch kind := t.Kind(); {
 	case isImmutable(t):
@@ -212,16 +218,24 @@ func (c *cloner) detachElements(elem *layout, v reflect.Value, depth int) {
 }
 
 func (c *cloner) detachSlice(l *layout, v reflect.Value, depth int) {
-	o, elem := source{l, v.UnsafePointer(), v.Len()}, l.elem()
-	v.SetCap(v.Len())
-	mayBeInCycle := elem.hasReferences && v.Len() > 0
-	if mayBeInCycle && c.reuse(o, v) {
+	elem := l.elem()
+	o := source{elem, v.UnsafePointer(), v.Len()} // slices of different types may be one slice
+	id := memoryID{o.address, o.length, elem.typeAddress}
+	v.SetCap(o.length)
+	// The scan of a state has found its shared slices, so its copy need not record all others.
+	hasLabel := c.state != nil && c.state.isSharedSlice != nil && c.state.isSharedSlice[id]
+	isRecorded := o.length > 0 && (c.state == nil || hasLabel || elem.hasReferences)
+	if isRecorded && c.reuse(o, v) {
 		return
 	}
-	c.read.add(o.address, uintptr(v.Len())*elem.size, false)
-	copied := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
+	c.read.add(o.address, uintptr(o.length)*elem.size, false)
+	copied := reflect.MakeSlice(v.Type(), o.length, o.length)
 	reflect.Copy(copied, v)
-	if v.Set(copied); mayBeInCycle {
+	if v.Set(copied); hasLabel {
+		id.address = copied.UnsafePointer()
+		c.state.slices = append(c.state.slices, id)
+	}
+	if isRecorded {
 		c.record(o, v)
 		c.detachElements(elem, copied, depth)
 	}
@@ -278,7 +292,7 @@ func (c *cloner) reuse(o source, v reflect.Value) bool {
 	if !ok {
 		return false
 	}
-	if *addressIn(v) = copied; c.state != nil {
+	if *addressIn(v) = copied; c.state != nil && (o.length == 0 || o.layout.hasIdentities()) {
 		c.state.hasShared = true
 	}
 	return true

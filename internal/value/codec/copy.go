@@ -14,15 +14,18 @@ import (
 // Filling a new map would take several times as long.
 const copiedMapEntriesMin = 64
 
-// A stateCopy is an immutable deep copy of a state, for an encoder. Pointers and maps are shared
-// within it as in the state. Its collections are frozen views.
+// A stateCopy is an immutable deep copy of a state, for an encoder. Pointers, maps and slices are
+// shared within it as in the state. Its collections are frozen views.
 type stateCopy struct {
 	typedValue
 	// maps contains the entries of the large Go maps. In value, each of these maps is an empty
 	// stand-in, so only an encoder whose copiedMaps is this table can read the copy.
 	maps copiedMaps
-	// hasShared is true if a pointer, a map, a collection or a slice occurs more than once.
+	// hasShared is true if a pointer, a map, a collection or a slice of these occurs more than once.
 	hasShared bool
+	// slices lists the shared slices of the copy, and isSharedSlice contains their originals.
+	slices        []memoryID
+	isSharedSlice map[memoryID]bool
 	// isTooDeep is true if the cloner has given up. Only the encoder limits the depth of a state,
 	// so a copy of a long list could take gigabytes before the state is refused.
 	isTooDeep bool
@@ -47,11 +50,13 @@ func (all releases) call() {
 // itself. It fails like findSharing.
 func copyOrScan(p *plan, v reflect.Value, found func(Collection)) (*stateCopy, sharing, error) {
 	// A copy does not read the entries of a collection, so their extents would be missing.
-	if len(p.innerTargets()) > 0 && !p.holdsOwners() && !p.holdsCollections() {
+	if found != nil && len(p.innerTargets()) > 0 && !p.holdsOwners() && !p.holdsCollections() {
 		var read extents
-		copied := copyState(p, v, sharing{}, found, &read)
+		var s sharing
+		s.addSlices(p, v, true)
+		copied := copyState(p, v, s, found, &read)
 		if copied != nil && !read.hasOverlappingTarget() {
-			return copied, sharing{}, nil
+			return copied, s, nil
 		}
 	}
 	s, err := findSharing(p, v, found)
@@ -73,9 +78,16 @@ func copyState(
 	copied := &stateCopy{
 		typedValue: typedValue{p, addressable(v)}, maps: copiedMaps{}, found: found,
 	}
+	if len(s.slices) > 0 {
+		copied.isSharedSlice = make(map[memoryID]bool, len(s.slices))
+	}
+	for _, id := range s.slices {
+		copied.isSharedSlice[id] = true
+	}
 	read.add(v.Addr().UnsafePointer(), p.t.Size(), false)
 	c := cloner{state: copied, read: read}
 	c.detach(layoutOf(p.t), copied.value, 1)
+	copied.isSharedSlice = nil // it would keep the originals alive
 	if copied.isTooDeep {
 		copied.views.call()
 		return nil

@@ -155,13 +155,16 @@ func (d *decoder) isAtBareScalar(p *plan) bool {
 	return next == '"' || literal.IsDigit(next) || next == '-' || next == 't' || next == 'f'
 }
 
-// element decodes a value. In a state, it also reads the label that may follow the value, and
-// restores the sharing of pointers that the label records.
+// element decodes a value. In a state, it also reads the labels that may follow the value, and
+// restores the sharing that they record.
 func (d *decoder) element(p *plan, v reflect.Value) error {
 	if err := d.value(p, v); err != nil || !d.rules.isState {
 		return err
 	}
-	return d.share(p, v)
+	if err := d.share(p, v); err != nil {
+		return err
+	}
+	return d.readSliceLabel(p, v)
 }
 
 // value decodes a value. In a state, it also applies the note that may follow the value: white

@@ -61,6 +61,9 @@ type encoder struct {
 	linked   linked      // the collection types that bypass postpone
 	labels   *labels     // nil unless the encoder records shared pointers
 	kept     *keptWriter // nil unless the state has unknown fields; with it, buf is never flushed
+	slices   sliceLabels
+	// frozenCount counts the collections that are encoded separately.
+	frozenCount uint64
 
 	// copiedMaps is nil unless the encoder reads a copy of a state.
 	copiedMaps copiedMaps
@@ -171,16 +174,21 @@ func (e *encoder) child(s step, p *plan, v reflect.Value) error {
 	return err
 }
 
-// element encodes the value at the end of the current path. It handles values that several pointers
+// element encodes the value at the end of the current path. It handles values that several places
 // share.
-func (e *encoder) element(p *plan, v reflect.Value) error {
+func (e *encoder) element(p *plan, v reflect.Value) (err error) {
 	switch {
 	case e.mode == modeHash:
 		return e.summarized(p, v)
 	case e.labels != nil && e.steps[len(e.steps)-1].index >= 0:
-		return e.labelled(p, v)
+		err = e.labelled(p, v)
+	default:
+		err = e.marked(p, v)
 	}
-	return e.marked(p, v)
+	if err == nil && e.slices.numbers != nil && e.steps[len(e.steps)-1].index >= 0 {
+		e.labelSlice(p, v)
+	}
+	return err
 }
 
 // marked encodes the value at the end of the current path. If the value is a field whose JSON may

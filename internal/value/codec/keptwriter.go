@@ -37,6 +37,18 @@ type unit struct {
 
 var contentSeed = maphash.MakeSeed()
 
+// hashContent hashes an encoding without the labels of its slices, which change with other parts
+// of the state.
+func hashContent(data []byte) uint64 {
+	var h maphash.Hash
+	for h.SetSeed(contentSeed); len(data) > 0; {
+		var before []byte
+		before, data, _ = cutSliceLabel(data)
+		_, _ = h.Write(before)
+	}
+	return h.Sum64()
+}
+
 func newShape() shape { return shape{map[reflect.Type]map[place]int{}, map[unit]uint64{}} }
 
 // A keptWriter writes the unknown fields that [KeptFields] has preserved back into one encoding of
@@ -75,6 +87,19 @@ func (w *keptWriter) beginPass() {
 	}
 }
 
+// lastSliceLabel returns the highest number of a slice's label in the kept fields. A new label with
+// one of their numbers would join two different slices.
+func (w *keptWriter) lastSliceLabel() (last uint64) {
+	for _, fields := range w.from.byHome {
+		for text := fields.text; len(text) > 0; {
+			var number uint64
+			_, text, number = cutSliceLabel(text)
+			last = max(last, number)
+		}
+	}
+	return last
+}
+
 // follow records that the encoder descends through a pointer. Until leave is called, structs are
 // identified by their path from that pointer.
 func (w *keptWriter) follow(pointer reflect.Value, depth int) (leave func()) {
@@ -92,9 +117,9 @@ func (w *keptWriter) textOf(t reflect.Type, steps []step, known, embedded []byte
 	own := steps[w.depth:]
 	toUnit := stepsToUnit(own)
 	if len(own) == 0 {
-		w.contents[unit{pointer: w.pointer}] = maphash.Bytes(contentSeed, embedded)
+		w.contents[unit{pointer: w.pointer}] = hashContent(embedded)
 	} else if len(toUnit) == len(own) {
-		w.contents[unit{w.pointer, exactPath(own)}] = maphash.Bytes(contentSeed, known)
+		w.contents[unit{w.pointer, exactPath(own)}] = hashContent(known)
 	}
 	places := w.places[t]
 	if places == nil {
@@ -108,7 +133,7 @@ func (w *keptWriter) textOf(t reflect.Type, steps []step, known, embedded []byte
 	now := home{w.pointer, exactPath(own), t}
 	w.units[now] = unit{w.pointer, exactPath(toUnit)}
 	if slices.ContainsFunc(own, func(s step) bool { return s.name == "" && !s.key.IsValid() }) {
-		p := place{contentHash: maphash.Bytes(contentSeed, known)}
+		p := place{contentHash: hashContent(known)}
 		record(p, places[p]+1)
 		return nil
 	}

@@ -73,7 +73,10 @@ func (s *scanner) noteText(opener note) (text []byte, err error) {
 func (e *encoder) rescueInNote(p *plan, v reflect.Value, start int) error {
 	own, flushed := bytes.Clone(e.buf[start:]), e.flushed
 	e.buf = e.buf[:start]
-	if err := e.rescue(p, v); err != nil || e.flushed != flushed {
+	shared := e.slices.numbers
+	e.slices.numbers = nil // a label within a note would have no effect
+	err := e.rescue(p, v)
+	if e.slices.numbers = shared; err != nil || e.flushed != flushed {
 		return err
 	}
 	if exact := string(e.buf[start:]); len(exact) <= exactBytesMax && !hasNote(e.buf[start:]) {

@@ -2,6 +2,7 @@ package codec
 
 import (
 	"bytes"
+	"maps"
 	"reflect"
 	"sort"
 )
@@ -29,34 +30,76 @@ type scannedCollection struct {
 	entries func(yield func(key, value reflect.Value) bool)
 }
 
+// frozenEntries numbers the regions of the entries that one pass of a scan visits.
+type frozenEntries struct {
+	scanned []scannedCollection
+	last    region
+}
+
+// begin records that the next regions are the entries of a collection.
+func (f *frozenEntries) begin(
+	c Collection, p *plan, entries func(yield func(key, value reflect.Value) bool),
+) {
+	f.scanned = append(f.scanned, scannedCollection{c, p, f.last + 1, entries})
+}
+
+// next returns the region of the next entry.
+func (f *frozenEntries) next() region {
+	f.last++
+	return f.last
+}
+
+func (f *frozenEntries) collectionOf(r region) scannedCollection {
+	return f.scanned[sort.Search(len(f.scanned), func(i int) bool { return f.scanned[i].first > r })-1]
+}
+
 // canPin reports whether a region is the rest of the state, or an entry that can join it. An entry
 // with a nested collection cannot, because a second place may have frozen that collection.
-func (s *aliasScan) canPin(r region) bool {
+func (f *frozenEntries) canPin(r region) bool {
 	if r == 0 {
 		return true
 	}
-	c := s.scanned[sort.Search(len(s.scanned), func(i int) bool { return s.scanned[i].first > r })-1]
+	c := f.collectionOf(r)
 	_, isTracker := c.Collection.(touchTracker)
 	return isTracker && !c.plan.elem.holdsCollections()
 }
 
-// entriesOf returns the entries that had one of some regions in the last pass.
-func (s *aliasScan) entriesOf(regions map[region]bool) pins {
+// pin returns the entries that have one of some regions, together with the earlier pins.
+func (f *frozenEntries) pin(regions map[region]bool, earlier pins) pins {
 	if len(regions) == 0 {
-		return nil
+		return earlier
 	}
-	found := pins{}
-	for _, c := range s.scanned {
-		r := c.first
+	all := pins{}
+	maps.Copy(all, earlier)
+	for _, c := range f.scanned {
+		var found []keyAndValue
+		r, rest := c.first, earlier[c.Collection]
 		for key, value := range c.entries {
-			if regions[r] {
-				entry := keyAndValue{addressable(key), addressable(value)}
-				found[c.Collection] = append(found[c.Collection], entry)
+			wasPinned := len(rest) > 0 && rest[0].key.Equal(key)
+			if wasPinned {
+				rest = rest[1:]
+			}
+			if wasPinned || regions[r] {
+				found = append(found, keyAndValue{addressable(key), addressable(value)})
 			}
 			r++
 		}
+		if found != nil {
+			all[c.Collection] = found
+		}
 	}
-	return found
+	return all
+}
+
+// entriesOf returns the pinned entries of a collection.
+func (all pins) entriesOf(c Collection) func(yield func(key, value reflect.Value) bool) {
+	return func(yield func(key, value reflect.Value) bool) {
+		for _, entry := range all[c] {
+			if !yield(entry.key, entry.value) {
+				return
+			}
+		}
+	}
 }
 
 // pin stores the encodings of some entries of the collection c, so that neither f nor a writer

@@ -47,7 +47,8 @@ func newLabels(prefix string) *labels {
 }
 
 // canBeShared reports whether a value may get a label, which records that it occurs in several
-// places. A slice gets a label only if the encoder writes references instead of repeating values.
+// places. A slice gets this kind of label only if the encoder writes references instead of repeating
+// values: slicelabel.go has the usual kind.
 func (p *plan) canBeShared() bool {
 	return p.kind == reflect.Pointer && p.elem.t.Size() > 0 || p.kind == reflect.Map ||
 		p.form == formCollection || p.kind == reflect.Slice && p.isRecursive
@@ -193,9 +194,7 @@ func (d *decoder) share(p *plan, v reflect.Value) error {
 	if !p.canBeShared() {
 		return nil
 	}
-	for d.follows(mark) || d.follows(zeroMark[0]) {
-		d.next++
-	}
+	d.skipMarks()
 	text, err := d.note(noteLabel)
 	if text == nil {
 		return err
@@ -209,11 +208,22 @@ func (d *decoder) share(p *plan, v reflect.Value) error {
 	if p.kind == reflect.Slice { // an append at one place must not affect the others
 		v.SetCap(v.Len())
 	}
+	remember(scope, label, v)
+	return nil
+}
+
+func (d *decoder) skipMarks() {
+	for d.follows(mark) || d.follows(zeroMark[0]) {
+		d.next++
+	}
+}
+
+// remember records the first value with a label.
+func remember(scope *map[string]reflect.Value, label string, v reflect.Value) {
 	if *scope == nil {
 		*scope = map[string]reflect.Value{}
 	}
 	(*scope)[label] = addressable(v)
-	return nil
 }
 
 // referred decodes a reference to an earlier value. The caller has consumed signReference.
