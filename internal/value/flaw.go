@@ -19,7 +19,8 @@ import (
 // flaws contains what a state machine knows about the flaws of its state. It is safe for concurrent
 // use.
 type flaws struct {
-	// isRestoredStrict is nil until a snapshot was restored, and then reports whether it had the mark.
+	// isRestoredStrict is nil until a snapshot was restored, and then reports whether it had the
+	// mark.
 	isRestoredStrict atomic.Pointer[bool]
 	// last is the flaw of the last snapshot, or of its trial.
 	last atomic.Pointer[error]

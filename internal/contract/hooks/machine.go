@@ -59,8 +59,8 @@ type Machine struct {
 	HasCPUBoundViews bool
 	// Notes returns notes for the member's status. It is safe for concurrent use.
 	Notes func() []string
-	// Flaw returns what a restore would lose of the state, although its snapshots may succeed, or nil.
-	// The member reports it as a problem. It is safe for concurrent use.
+	// Flaw returns what a restore would lose of the state, although its snapshots may succeed, or
+	// nil. The member reports it as a problem. It is safe for concurrent use.
 	Flaw func() error
 	// SetIsRecentGroup passes the state machine History.IsRecentGroup, before the first Restore or
 	// Apply.

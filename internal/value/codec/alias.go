@@ -63,8 +63,8 @@ func scanState(
 	return s, nil
 }
 
-// findAliases returns the sharing for the pointers and maps of a state, and the collections of which
-// it has scanned only the touched entries.
+// findAliases returns the sharing for the pointers and maps of a state, and the collections of
+// which it has scanned only the touched entries.
 func findAliases(p *plan, v reflect.Value, isExclusive bool) (sharing, []touchTracker, error) {
 	f := aliasFinder{aliasScan: newAliasScan(true), root: typedValue{p, v}, mayPin: isExclusive}
 	defer f.release()

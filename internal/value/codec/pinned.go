@@ -50,7 +50,8 @@ func (f *frozenEntries) next() region {
 }
 
 func (f *frozenEntries) collectionOf(r region) scannedCollection {
-	return f.scanned[sort.Search(len(f.scanned), func(i int) bool { return f.scanned[i].first > r })-1]
+	after := sort.Search(len(f.scanned), func(i int) bool { return f.scanned[i].first > r })
+	return f.scanned[after-1]
 }
 
 // canPin reports whether a region is the rest of the state, or an entry that can join it. An entry

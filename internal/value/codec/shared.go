@@ -47,8 +47,8 @@ func newLabels(prefix string) *labels {
 }
 
 // canBeShared reports whether a value may get a label, which records that it occurs in several
-// places. A slice gets this kind of label only if the encoder writes references instead of repeating
-// values: slicelabel.go has the usual kind.
+// places. A slice gets this kind of label only if the encoder writes references instead of
+// repeating values: slicelabel.go has the usual kind.
 func (p *plan) canBeShared() bool {
 	return p.kind == reflect.Pointer && p.elem.t.Size() > 0 || p.kind == reflect.Map ||
 		p.form == formCollection || p.kind == reflect.Slice && p.isRecursive

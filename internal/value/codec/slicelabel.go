@@ -17,8 +17,8 @@ import (
 // the encoding (slicescan.go), package quick writes and reads their labels, and a label takes one
 // byte for each bit of its number.
 //
-// A slice's label has its own opener, and comes after all other white space. Release 0.12 thus skips
-// it like any white space, and can keep an unknown field that contains one.
+// A slice's label has its own opener, and comes after all other white space. Release 0.12 thus
+// skips it like any white space, and can keep an unknown field that contains one.
 
 const (
 	sliceOpener = quick.SliceOpener

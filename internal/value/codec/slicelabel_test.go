@@ -150,7 +150,9 @@ func BenchmarkSlices(b *testing.B) {
 				defer m.Release()
 				return use(m)
 			}
-			run(b, name+"/pause", 0, func() error { return captureAnd(func(*Image) error { return nil }) })
+			run(b, name+"/pause", 0, func() error {
+				return captureAnd(func(*Image) error { return nil })
+			})
 			run(b, name+"/snapshot", 0, func() error {
 				return captureAnd(func(m *Image) error {
 					return cmp.Or(m.Verify(io.Discard), ignoring(m.WriteTo(io.Discard)))

@@ -14,8 +14,8 @@ import (
 	"example.com/raftactor/internal/harness/sampletest"
 )
 
-// eachSlice calls visit for the slices with memory in a generated value, in the same order for equal
-// values. It does so before it visits their elements, and visit may replace them.
+// eachSlice calls visit for the slices with memory in a generated value, in the same order for
+// equal values. It does so before it visits their elements, and visit may replace them.
 func eachSlice(v reflect.Value, visit func(reflect.Value)) {
 	p := planOf(v.Type())
 	if p.kind == reflect.Slice && v.Len() > 0 && p.elem.t.Size() > 0 {
@@ -94,7 +94,8 @@ func TestRandomStatesKeepTheirSharedSlices(t *testing.T) {
 		must(t, decode(&data, buffered, false))
 		for _, again := range []any{buffered, restored(t, state)} {
 			if got := sliceNumbers(again); !slices.Equal(got, want) || !reflect.DeepEqual(again, state) {
-				t.Fatalf("round %d: got the slices %v from %q, want %v", round, got, snapshot(t, state), want)
+				t.Fatalf("round %d: got the slices %v from %q, want %v", round, got,
+					snapshot(t, state), want)
 			}
 		}
 	}

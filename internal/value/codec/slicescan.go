@@ -79,6 +79,20 @@ func (made router) route(p *plan) *sliceRoute {
 
 func (p *plan) isSliceWithMemory() bool { return p.kind == reflect.Slice && p.elem.t.Size() > 0 }
 
+// mayRepeat reports whether a value may have two slices with elements of one type. isRepeated is
+// true if the value itself may occur more than once.
+func (r *sliceRoute) mayRepeat(seen map[uintptr]bool, isRepeated bool) bool {
+	if r == nil {
+		return false
+	}
+	if r.isRecursive || r.kind == reflect.Slice && (isRepeated || seen[r.id]) {
+		return true
+	}
+	seen[r.id] = seen[r.id] || r.kind == reflect.Slice
+	return r.elem.mayRepeat(seen, isRepeated || r.kind != reflect.Pointer) ||
+		slices.ContainsFunc(r.fields, func(f routeField) bool { return f.mayRepeat(seen, isRepeated) })
+}
+
 // leadsTo reports whether p matches, or a part that the codec itself encodes.
 func (p *plan) leadsTo(matches func(*plan) bool) bool {
 	seen := map[*plan]bool{}
@@ -105,6 +119,8 @@ type sliceScan struct {
 	seen addressSet
 	// suspects contains the values at an address that the first pass has met twice.
 	suspects map[memoryID]*occurrences
+	// recent caches some of them, because a constant may occur in each entry.
+	recent [4]*occurrences
 	// isCounting is true in the second pass, which lists the shared slices in repeated.
 	isCounting bool
 	repeated   []memoryID
@@ -114,6 +130,7 @@ type sliceScan struct {
 }
 
 type occurrences struct {
+	id    memoryID
 	count int
 	// regions lists the regions of the occurrences, but not many more than slicePinsMax.
 	regions []region
@@ -123,6 +140,7 @@ type occurrences struct {
 func (s *sliceScan) find(r *sliceRoute, v reflect.Value) []memoryID {
 	s.seen.reset()
 	s.suspects, s.repeated = nil, s.repeated[:0]
+	clear(s.recent[:])
 	for _, s.isCounting = range [...]bool{false, true} {
 		if r != nil && (!s.isCounting || s.suspects != nil) {
 			s.frozenEntries = frozenEntries{}
@@ -137,13 +155,13 @@ func (s *sliceScan) meet(id memoryID) bool {
 	if !s.isCounting && s.seen.add(uintptr(id.address)) {
 		return true
 	}
-	o := s.suspects[id]
+	o := s.suspect(id)
 	switch {
 	case o == nil && !s.isCounting:
 		if s.suspects == nil {
 			s.suspects = map[memoryID]*occurrences{}
 		}
-		s.suspects[id] = new(occurrences)
+		s.suspects[id] = &occurrences{id: id}
 		return true
 	case o == nil || !s.isCounting:
 		return o == nil
@@ -155,6 +173,19 @@ func (s *sliceScan) meet(id memoryID) bool {
 		o.regions = append(o.regions, s.region)
 	}
 	return o.count == 1
+}
+
+// suspect returns s.suspects[id].
+func (s *sliceScan) suspect(id memoryID) *occurrences {
+	slot := &s.recent[(uintptr(id.address)/(2*wordBytes)+uintptr(id.length))%uintptr(len(s.recent))]
+	if *slot != nil && (*slot).id == id {
+		return *slot
+	}
+	o := s.suspects[id]
+	if o != nil {
+		*slot = o
+	}
+	return o
 }
 
 // value visits the value at an address. depth counts the references that lead to it.

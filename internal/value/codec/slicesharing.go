@@ -7,10 +7,10 @@ import (
 )
 
 // The entries that share a slice with a different region are pinned, like those that share a
-// pointer: otherwise a command that takes one during a snapshot would get its own copy of the slice.
-// But commands would then wait for all the entries that share a constant, such as a list of default
-// roles, and nothing shows that a slice never changes. So a slice in many entries counts as a
-// constant, and is not kept across them.
+// pointer: otherwise a command that takes one during a snapshot would get its own copy of the
+// slice. But commands would then wait for all the entries that share a constant, such as a list of
+// default roles, and nothing shows that a slice never changes. So a slice in many entries counts as
+// a constant, and is not kept across them.
 
 const (
 	// sliceHoldersMax is the number of regions up to which a shared slice is always kept.
@@ -75,7 +75,8 @@ func (s *sliceScan) regionsToMerge() map[region]bool {
 	return merged
 }
 
-// merge lets some entries join the rest of the state: it pins them, or else links their collections.
+// merge lets some entries join the rest of the state: it pins them, or else links their
+// collections.
 func (s *sharing) merge(all *frozenEntries, regions map[region]bool, mayPin bool) {
 	s.linked, mayPin = maps.Clone(s.linked), mayPin && len(regions) <= pinnedMax
 	for r := range regions {

@@ -8,8 +8,8 @@ import (
 )
 
 // A state differs from a command in its times, in the fields that it omits, and in its notes. The
-// only note that this package writes and reads is the label of a slice within the value. It declines
-// each value that has a different note.
+// only note that this package writes and reads is the label of a slice within the value. It
+// declines each value that has a different note.
 
 // SliceOpener begins the label of a slice, which ends with a line feed.
 const SliceOpener = "\n\r "
