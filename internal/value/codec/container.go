@@ -102,8 +102,8 @@ func (p *plan) internalFields() (all []member) {
 	return all
 }
 
-// A spot is a value that an exploration has reached.
-type spot struct {
+// reached is a value that an exploration has reached.
+type reached struct {
 	typedValue
 	// container is the innermost container around the value, or nil. isInternal is true if the value
 	// is a part of its structure, and isElement if it is one of its elements.
@@ -117,7 +117,7 @@ type spot struct {
 }
 
 // isShareable reports whether the value is a pointer or a map that a restore must not split.
-func (s *spot) isShareable() bool {
+func (s *reached) isShareable() bool {
 	p := s.plan
 	if s.isInternal || s.isRebuilt || !p.isReference() || p.form == formCollection {
 		return false
@@ -131,17 +131,17 @@ func (s *spot) isShareable() bool {
 // An exploration visits the parts of a value, including those within containers. It follows each
 // reference once, and needs no deep stack for a linked list.
 type exploration struct {
-	pending []spot
+	pending []reached
 	seen    map[reference]bool
 	fields  map[*plan][]member // caches internalFields
 	owners  int
 }
 
-func explore(root typedValue, visit func(*spot)) {
+func explore(root typedValue, visit func(*reached)) {
 	x := exploration{
-		pending: []spot{{typedValue: root}}, seen: map[reference]bool{}, fields: map[*plan][]member{},
+		pending: []reached{{typedValue: root}}, seen: map[reference]bool{}, fields: map[*plan][]member{},
 	}
-	var s spot
+	var s reached
 	for len(x.pending) > 0 {
 		s, x.pending = x.pending[len(x.pending)-1], x.pending[:len(x.pending)-1]
 		if s.isElement = s.isInternal && s.plan.isElement() && !holdsNode(s.value); s.isElement {
@@ -166,7 +166,7 @@ func holdsNode(v reflect.Value) bool {
 }
 
 // descend adds the parts of a value to x.pending.
-func (x *exploration) descend(s spot) {
+func (x *exploration) descend(s reached) {
 	p, v := s.plan, s.value
 	if s.owner == 0 && p.isOwn {
 		x.owners++
@@ -227,7 +227,7 @@ func (x *exploration) fieldsOf(p *plan, isInternal bool) []member {
 // contents lists what a value that its own methods encode hides from a fingerprint.
 type contents struct {
 	// elements contains the elements of its containers that are not zero, by their fingerprints.
-	elements map[uint64]spot
+	elements map[uint64]reached
 	// isFilled is true if an element or an empty interface in a container is set.
 	isFilled bool
 	// references contains the pointers and maps of the elements.
@@ -239,10 +239,10 @@ type contents struct {
 
 func contentsOf(v typedValue) contents {
 	c := contents{
-		elements: map[uint64]spot{}, references: map[reference]bool{},
+		elements: map[uint64]reached{}, references: map[reference]bool{},
 		keyZones: map[*time.Location]bool{}, heldZones: map[*time.Location]bool{},
 	}
-	explore(v, func(s *spot) {
+	explore(v, func(s *reached) {
 		if s.container != nil && s.isShareable() {
 			c.references[referenceOf(s.value)] = true
 		}
@@ -321,7 +321,7 @@ func findHiddenSplit(p *plan, v reflect.Value) (flaw error) {
 		container *plan
 	}
 	holders := map[reference]holder{}
-	explore(typedValue{p, v}, func(s *spot) {
+	explore(typedValue{p, v}, func(s *reached) {
 		if flaw != nil || !s.isShareable() {
 			return
 		}

@@ -72,7 +72,7 @@ type decoder struct {
 	skippedNames []string
 
 	origin    Origin // read from the start of a state
-	isStrict  bool   // the state begins with strictMark
+	isStrict  bool   // strictMark follows the state
 	labelled  labelledValues
 	isInEntry bool // decoding an entry of a collection
 	// scratch, if not nil, provides the memory for decoded strings and byte slices. The caller
@@ -105,6 +105,7 @@ func (d *decoder) whole(p *plan, v reflect.Value) error {
 	if err := d.value(p, v); err != nil {
 		return err
 	}
+	d.isStrict = d.follows(strictMark)
 	return d.end()
 }
 

@@ -14,9 +14,8 @@ import (
 // A flaw therefore fails no encoding, and changes no byte. The codec only reports it, through
 // [TypeFlaw] and [Image.Flaw], and the caller refuses the state if it knows that the state is new.
 
-// strictMark follows the preamble of a snapshot whose member refuses flaws, so that the member
-// still knows after a restore that its state is new. Release 0.12 skips the mark, and never writes
-// it.
+// strictMark ends a snapshot whose member refuses flaws, so that the member still knows after a
+// restore that its state is new. Release 0.12 skips the mark, and never writes it.
 const strictMark = ' '
 
 // TypeFlaw is [CheckDefault] for the flaws of a type that passes that check: the losses in the

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/value/codec/internal/foreign"
 )
 
@@ -184,16 +185,17 @@ func TestAReferenceThatAContainerSplitsIsAFlaw(t *testing.T) {
 }
 
 func TestASnapshotRecordsWhetherItsFlawsAreRefused(t *testing.T) {
-	for _, origin := range []Origin{OriginOld, OriginNew, OriginUnknown} {
+	forValues(t, sampletest.Rounds(t, 1000), true, func(t *testing.T, state any) {
 		for _, want := range []bool{false, true} {
-			data, err := write(Settings{IsStrict: want}, &[]int{7}, origin)
+			data, err := write(Settings{IsStrict: want}, state, OriginNew)
 			must(t, err)
-			isStrict := false
-			s := Settings{OnStrict: func() { isStrict = true }}
-			got, err := s.Decode(bytes.NewReader(data.Bytes()), new([]int), false)
-			if must(t, err); got != origin || isStrict != want {
-				t.Errorf("got %v and %v from %q, want %v and %v", got, isStrict, data, origin, want)
+			must(t, Show(io.Discard, bytes.NewReader(data.Bytes())))
+			got := false
+			s := Settings{OnStrict: func() { got = true }}
+			must(t, ignoring(s.Decode(bytes.NewReader(data.Bytes()), zeroLike(state), false)))
+			if got != want {
+				t.Errorf("got %t from %q, want %t", got, data, want)
 			}
 		}
-	}
+	})
 }
