@@ -10,7 +10,7 @@ import (
 
 	"example.com/raftactor/internal/resources/rescue"
 	"example.com/raftactor/internal/value"
-	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/schema"
 	"example.com/raftactor/internal/wire/session"
 )
 
@@ -33,7 +33,7 @@ func ReadBackup[S any](file string, o Options) (*S, Meta, error) {
 func readBackup(file string, o Options, state any) (Meta, error) {
 	zones, err := o.TimeZones.parse()
 	if err == nil && o.Codec == nil {
-		err = codec.Check(reflect.TypeOf(state).Elem(), "state")
+		err = schema.Check(reflect.TypeOf(state).Elem(), "state")
 	}
 	if err != nil {
 		return Meta{}, err

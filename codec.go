@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A Codec encodes states, commands and results. The argument v is always a pointer. A codec must be
@@ -26,7 +27,7 @@ type Codec interface {
 // stateSettings are the codec's settings for MarshalState and UnmarshalState.
 var stateSettings = codec.Settings{Zones: codec.ZonesFixed}
 
-// checkedStates caches the result of codec.Check, an error or nil, for each reflect.Type.
+// checkedStates caches the result of schema.Check, an error or nil, for each reflect.Type.
 var checkedStates sync.Map
 
 // MarshalState encodes a state as the snapshot of a [Value] does. Use it with [UnmarshalState] for
@@ -53,7 +54,7 @@ func UnmarshalState[S any](data []byte, state *S) error {
 func marshalState(state any, t reflect.Type) ([]byte, error) {
 	checked, ok := checkedStates.Load(t)
 	if !ok {
-		checked, _ = checkedStates.LoadOrStore(t, codec.Check(t, "state"))
+		checked, _ = checkedStates.LoadOrStore(t, schema.Check(t, "state"))
 	}
 	if err, ok := checked.(error); ok {
 		return nil, fmt.Errorf("raftactor: %w", err)

@@ -7,7 +7,7 @@ import (
 	"iter"
 	"maps"
 
-	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/schema"
 	"example.com/raftactor/internal/value/ordered"
 )
 
@@ -40,7 +40,7 @@ import (
 // state, or of a nested struct with no pointer in between.
 type Map[K cmp.Ordered, V any] struct{ slot[K, V] }
 
-type slot[K cmp.Ordered, V any] = codec.Slot[ordered.Tree[K, V], *ordered.Tree[K, V]]
+type slot[K cmp.Ordered, V any] = schema.Slot[ordered.Tree[K, V], *ordered.Tree[K, V]]
 
 // Get returns the value of a key, and reports whether the key exists.
 func (m Map[K, V]) Get(key K) (value V, ok bool) { return m.tree().Get(key) }
@@ -53,11 +53,11 @@ func (m *Map[K, V]) Set(key K, value V) {
 
 func (m *Map[K, V]) allocate() {
 	if m.tree() == nil {
-		*codec.In(&m.slot) = new(ordered.Tree[K, V])
+		*schema.In(&m.slot) = new(ordered.Tree[K, V])
 	}
 }
 
-func (m Map[K, V]) tree() *ordered.Tree[K, V] { return *codec.In(&m.slot) }
+func (m Map[K, V]) tree() *ordered.Tree[K, V] { return *schema.In(&m.slot) }
 
 // Delete removes a key, if it exists.
 func (m Map[K, V]) Delete(key K) { m.tree().Delete(key) }

@@ -7,7 +7,7 @@ import (
 	"reflect"
 
 	"example.com/raftactor"
-	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // rounds is how often each command is applied and compared. One round is not enough, because a
@@ -73,8 +73,8 @@ func Check[S, C, R any](o raftactor.Options, apply func(*S, C) (R, error), comma
 
 // checkType returns the error with which a new group would refuse a type.
 func checkType(t reflect.Type, role string) error {
-	if err := codec.Check(t, role); err != nil {
+	if err := schema.Check(t, role); err != nil {
 		return err
 	}
-	return codec.TypeFlaw(t, role)
+	return schema.TypeFlaw(t, role)
 }

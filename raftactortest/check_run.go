@@ -11,6 +11,7 @@ import (
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/message"
 )
 
 // alarmsMax limits the alarms that follow one command, and those after the last one.
@@ -292,7 +293,7 @@ func (r *run[S, C, R]) checkResult(result *R, own raftactor.Codec, encoded []byt
 	if err := decode(encoded, decoded); err != nil {
 		return fmt.Errorf("no caller can decode the result, so each gets ErrUnknown: %w", err)
 	}
-	path, isFilled := codec.FilledMessage(result, decoded)
+	path, isFilled := message.FindFilled(result, decoded)
 	isMarked := r.options.Codec == nil && codec.IsZero(result)
 	if isFilled && !isMarked {
 		return fmt.Errorf("result%s is a nil message, and the caller gets an empty one: leave it "+

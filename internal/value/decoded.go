@@ -9,6 +9,7 @@ import (
 
 	raft "example.com/raftactor/actor"
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/clone"
 )
 
 // Each subscriber and each watcher owns the commands and results that it gets, but a copy costs
@@ -44,7 +45,7 @@ type sharedDecoding struct {
 // safe for concurrent use.
 type originals struct {
 	cells  *Cells
-	copier *codec.Copier
+	copier *clone.Copier
 	slots  []atomic.Pointer[weak.Pointer[original]]
 }
 
@@ -89,7 +90,7 @@ func (d *definition) countStreams(change int) {
 func newOriginals(cells *Cells, e *Encoding) *originals {
 	sample := cells.Get()
 	defer sample.Release()
-	copier := codec.NewCopier(reflect.TypeOf(sample.encoded).Elem(), e.own != nil)
+	copier := clone.NewCopier(reflect.TypeOf(sample.encoded).Elem(), e.own != nil)
 	if copier == nil {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A flaw is a loss that release 0.12 did not notice: see [codec.Image.Flaw]. It fails the snapshots
@@ -40,7 +41,7 @@ func (m *Machine) flawReporter() func() error {
 	if m.encoding.own != nil {
 		return nil
 	}
-	ofType := codec.TypeFlaw(reflect.TypeOf(m.cfg.Program.NewState()).Elem(), "state")
+	ofType := schema.TypeFlaw(reflect.TypeOf(m.cfg.Program.NewState()).Elem(), "state")
 	return func() error { return cmp.Or(ofType, *cmp.Or(m.flaws.last.Load(), new(error))) }
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/schema"
 	"example.com/raftactor/internal/value/result"
 )
 
@@ -29,7 +30,7 @@ const schemeOfKinds, schemeOfValues = 1, 2
 // resultChecksum returns the checksum by which the member compares a replay.
 func (d *definition) resultChecksum() hooks.ResultChecksum {
 	hasCodec := d.encoding.own != nil
-	if hasCodec && !d.cfg.IsDeterministic || codec.MayReorder(d.cfg.Result) {
+	if hasCodec && !d.cfg.IsDeterministic || schema.MayReorder(d.cfg.Result) {
 		return hooks.ResultChecksum{Sum: result.SumKind, Scheme: schemeOfKinds}
 	}
 	sumType := sumOfZero

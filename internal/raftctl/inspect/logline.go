@@ -8,7 +8,7 @@ import (
 
 	"example.com/raftactor/internal/contract/hooks"
 	"example.com/raftactor/internal/platform/printable"
-	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/show"
 	"example.com/raftactor/internal/value/result"
 	"example.com/raftactor/node"
 )
@@ -61,7 +61,7 @@ func (c loggedCommand) appendText(b []byte) []byte {
 
 // appendReadable appends JSON without its white space, and other data in quotes with escapes.
 func appendReadable(b, data []byte) []byte {
-	if shown, ok := codec.AppendShown(b, data); ok {
+	if shown, ok := show.Append(b, data); ok {
 		return shown
 	}
 	return strconv.AppendQuoteToASCII(append(b, "bytes:"...), string(data))
@@ -94,7 +94,7 @@ func (c loggedCommand) appendJSON(b []byte) []byte {
 // appendField appends a field with JSON. Other data gets a field whose name ends in Base64.
 func appendField(b []byte, name string, data []byte) []byte {
 	b = append(append(b, `,"`...), name...)
-	if shown, ok := codec.AppendShown(append(b, `":`...), data); ok {
+	if shown, ok := show.Append(append(b, `":`...), data); ok {
 		return shown
 	}
 	return append(base64.StdEncoding.AppendEncode(append(b, `Base64":"`...), data), '"')

@@ -10,7 +10,7 @@ import (
 
 	"example.com/raftactor/internal/raftctl/dial"
 	"example.com/raftactor/internal/raftctl/print"
-	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/show"
 	"example.com/raftactor/internal/wire/session"
 	"example.com/raftactor/persist"
 )
@@ -118,13 +118,13 @@ func (c *Show) print(out *print.Printer, state io.Reader, size int64) error {
 	meter := out.StartMeter("reading the state")
 	defer meter.Stop()
 	if state = meter.Count(state, size); c.Raw {
-		return codec.ShowRaw(out.Out, state)
+		return show.Raw(out.Out, state)
 	}
-	switch err := codec.Show(out.Out, state); {
-	case errors.Is(err, codec.ErrMessage):
+	switch err := show.State(out.Out, state); {
+	case errors.Is(err, show.ErrMessage):
 		return fmt.Errorf("cannot show the state: %w; --raw prints its bytes, for protoc --decode",
 			err)
-	case errors.Is(err, codec.ErrForeign):
+	case errors.Is(err, show.ErrForeign):
 		return fmt.Errorf("cannot show the state: %w; it is protobuf, or comes from a Codec or a "+
 			"state machine of the program; --raw prints its bytes", err)
 	case err != nil:

@@ -4,6 +4,9 @@ import (
 	"encoding/json"
 	"math/big"
 	"testing"
+
+	"example.com/raftactor/internal/value/codec/alias"
+	"example.com/raftactor/internal/value/codec/compare"
 )
 
 type player struct{ Score int }
@@ -26,7 +29,7 @@ func TestEntriesThatShareAReferenceKeepIt(t *testing.T) {
 		tableOf(map[int]*string{1: new("a"), 2: new("a")}),
 	}
 	got := restored(t, s).(*state)
-	names, seats := got.ByName.held.all, got.Seats.held.all
+	names, seats := got.ByName.stored().all, got.Seats.stored().all
 	if got.Marks["a"] = 1; names[0].value != names[1].value ||
 		seats[0].value.Player != seats[1].value.Player || seats[0].value.Marks["a"] != 1 {
 		t.Errorf("got %+v and %+v", names, seats)
@@ -34,12 +37,12 @@ func TestEntriesThatShareAReferenceKeepIt(t *testing.T) {
 
 	m, err := capture(s, nil)
 	must(t, err)
-	if s.Seats.held.frozen.Load() != 0 || s.Other.held.frozen.Load() != 1 {
+	if s.Seats.stored().frozen.Load() != 0 || s.Other.stored().frozen.Load() != 1 {
 		t.Error("only the table without shared pointers may be frozen")
 	}
 	m.Release()
 	sum := Hash(s, nil)
-	if s.Seats.held.frozen.Load() != 0 {
+	if s.Seats.stored().frozen.Load() != 0 {
 		t.Error("a command during the hash would split an entry")
 	}
 	s.ByName.set("b", big.NewInt(1))
@@ -67,7 +70,8 @@ func TestTypesWithExportedFieldsKeepSharedPointers(t *testing.T) {
 	got := restored(t, &state{
 		tableOf(map[int]ticket{1: {ann}, 2: {ann}}), []member{{base}, {base}},
 	}).(*state)
-	if all := got.Tickets.held.all; all[0].value != all[1].value || got.Members[0] != got.Members[1] {
+	if all := got.Tickets.stored().all; all[0].value != all[1].value ||
+		got.Members[0] != got.Members[1] {
 		t.Errorf("got %+v and %+v", all, got.Members)
 	}
 }
@@ -112,7 +116,7 @@ func TestAnAliasThatCannotBeKeptFailsWithItsPaths(t *testing.T) {
 		"game.Score points to codec.game.White.Score,": func(g *game) { g.Score = &g.White.Score },
 		"game.Turn points to codec.game.Bench[1],":     func(g *game) { g.Turn = &g.Bench[1] },
 		"game.Turn points to codec.game.Rows[7][0],": func(g *game) {
-			g.Turn = &g.Rows.held.all[0].value[0]
+			g.Turn = &g.Rows.stored().all[0].value[0]
 		},
 		"game.Hidden.content[0] is also in codec.game.Turn,": func(g *game) {
 			g.Turn = new(player)
@@ -173,7 +177,8 @@ func TestPlainTypesNeedNoChecks(t *testing.T) {
 		Day    *big.Int
 	}
 	p, _, err := rootOf(new(state))
-	if must(t, err); p.mayAlias() || p.mayChange() || p.mayMergeKeys() {
-		t.Errorf("got %t, %t and %t, want no check", p.mayAlias(), p.mayChange(), p.mayMergeKeys())
+	if must(t, err); alias.MayAlias(p) || compare.MayChange(p) || mayMergeKeys(p) {
+		t.Errorf("got %t, %t and %t, want no check", alias.MayAlias(p), compare.MayChange(p),
+			mayMergeKeys(p))
 	}
 }

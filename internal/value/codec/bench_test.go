@@ -59,7 +59,7 @@ func BenchmarkPaths(b *testing.B) {
 		must(b, err)
 		run(b, name+"/encode", 0, func() error { return ignoring(marshalCommand(&in)) })
 		run(b, name+"/generalEncode", 0, func() error {
-			return ignoring(plainSettings.marshalCommandByPlan(in.plan, in.value))
+			return ignoring(plainSettings.marshalCommandByPlan(in.Plan, in.Value))
 		})
 		run(b, name+"/check", 0, func() error {
 			if !out.Accepts(data) {
@@ -68,12 +68,12 @@ func BenchmarkPaths(b *testing.B) {
 			return nil
 		})
 		run(b, name+"/decode", 0, func() error {
-			out.value.SetZero()
+			out.Value.SetZero()
 			return Default{}.Unmarshal(data, &out)
 		})
 		run(b, name+"/generalDecode", 0, func() error {
-			out.value.SetZero()
-			return unmarshalByPlan(data, out.plan, out.value, storedRules)
+			out.Value.SetZero()
+			return unmarshalByPlan(data, out.Plan, out.Value, storedRules)
 		})
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"example.com/raftactor/internal/value/codec/alias"
 )
 
 // An indexed has a table of V, and a cache of type C.
@@ -55,7 +57,7 @@ func TestATableIsLinkedIfACacheCanReachItsEntries(t *testing.T) {
 		"a lock":               {indexed[*team, sync.Once]{}, false},
 		"an entry's own cache": {indexed[*catalog, int]{Entries: tableOf(catalogs)}, false},
 	} {
-		if got := HasLinkedCollections(reflect.TypeOf(c.state)); got != c.isLinked {
+		if got := alias.HasLinkedCollections(reflect.TypeOf(c.state)); got != c.isLinked {
 			t.Errorf("%s: got %t, want %t", name, got, c.isLinked)
 		}
 	}
@@ -68,7 +70,7 @@ func TestAWriteThroughACacheChangesNoEarlierSnapshotOrHash(t *testing.T) {
 	must(t, err)
 	defer m.Release()
 	sum := Hash(s, nil)
-	if s.Entries.held.frozen.Load() != 0 {
+	if s.Entries.stored().frozen.Load() != 0 {
 		t.Error("a command would split the entry from the cache")
 	}
 	s.cache[0].Score++

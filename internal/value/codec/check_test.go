@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A Scope embeds its parent.
@@ -159,5 +161,5 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-func checkType[T any](role string) error     { return Check(reflect.TypeFor[T](), role) }
+func checkType[T any](role string) error     { return schema.Check(reflect.TypeFor[T](), role) }
 func warningsOf[T any](role string) []string { return Warnings(reflect.TypeFor[T](), role) }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/internal/value/codec/clone"
 )
 
 func TestCloneSharesNothingThatChanges(t *testing.T) {
@@ -35,9 +37,9 @@ func TestCloneSharesNothingThatChanges(t *testing.T) {
 		}
 	}
 	original := build()
-	c := Clone(original)
+	c := clone.Of(original)
 	if c.A != c.B || c.A.Next != c.A || c.A == original.A || c.Address != original.Address ||
-		c.At != original.At || c.Number.Int64() != 5 || !canClone(reflect.TypeOf(c)) {
+		c.At != original.At || c.Number.Int64() != 5 || !clone.IsSafe(reflect.TypeOf(c)) {
 		t.Errorf("got %+v", c)
 	}
 	c.Number.SetInt64(6)
@@ -54,12 +56,12 @@ func TestCloneSharesNothingThatChanges(t *testing.T) {
 func TestOnlyTypesThatShowAllTheirMemoryAreCloned(t *testing.T) {
 	for _, typ := range typesOf(set{}, &catalog{}, &struct{ n atomic.Int64 }{}, struct{ sign *big.Int }{}, family{}, order{},
 		table[int, map[int]*set]{}, struct{ Users [1]*set }{}) {
-		if canClone(typ) {
+		if clone.IsSafe(typ) {
 			t.Errorf("%v is cloned", typ)
 		}
 	}
 	for _, typ := range typesOf([]account{}, []phase{}, &date{}, Ledger{}, &derived{}, &big.Rat{}) {
-		if !canClone(typ) {
+		if !clone.IsSafe(typ) {
 			t.Errorf("%v is not cloned", typ)
 		}
 	}
@@ -71,18 +73,18 @@ func TestHasReferences(t *testing.T) {
 		At      [2]time.Time
 		Address netip.Addr
 	}
-	if HasReferences[flat]() || HasReferences[string]() {
+	if clone.HasReferences[flat]() || clone.HasReferences[string]() {
 		t.Error("got references in a type without any")
 	}
-	if !HasReferences[set]() || !HasReferences[Ledger]() || !HasReferences[[1]big.Int]() ||
-		!HasReferences[*sync.Map]() || !HasReferences[struct{ p atomic.Value }]() ||
-		!HasReferences[struct{ next func() int }]() {
+	if !clone.HasReferences[set]() || !clone.HasReferences[Ledger]() ||
+		!clone.HasReferences[[1]big.Int]() || !clone.HasReferences[*sync.Map]() || !clone.HasReferences[struct{ p atomic.Value }]() ||
+		!clone.HasReferences[struct{ next func() int }]() {
 		t.Error("got no references in a type with some")
 	}
 }
 
 func TestACloneOfAMessageKeepsANegativeZero(t *testing.T) {
-	if got := Clone(wrapperspb.Double(math.Copysign(0, -1))); !math.Signbit(got.Value) {
+	if got := clone.Of(wrapperspb.Double(math.Copysign(0, -1))); !math.Signbit(got.Value) {
 		t.Error("got a positive zero")
 	}
 }

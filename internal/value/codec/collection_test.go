@@ -6,19 +6,28 @@ import (
 	"reflect"
 	"slices"
 	"sync/atomic"
+
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A table stands in for raftactor.Map.
 type table[K cmp.Ordered, V any] struct{ tableSlot[K, V] }
 
-type tableSlot[K cmp.Ordered, V any] = Slot[rows[K, V], *rows[K, V]]
+type tableSlot[K cmp.Ordered, V any] = schema.Slot[rows[K, V], *rows[K, V]]
 
 var errForOthers = errors.New("the codec must not call this")
 
 func (table[K, V]) MarshalJSON() ([]byte, error) { return nil, errForOthers }
 func (*table[K, V]) UnmarshalJSON([]byte) error  { return errForOthers }
 
-func (t *table[K, V]) set(key K, value V) { t.created().(*rows[K, V]).set(key, value) }
+func (t table[K, V]) stored() *rows[K, V] { return *schema.In(&t.tableSlot) }
+
+func (t *table[K, V]) set(key K, value V) {
+	if t.stored() == nil {
+		*schema.In(&t.tableSlot) = new(rows[K, V])
+	}
+	t.stored().set(key, value)
+}
 
 func tableOf[K cmp.Ordered, V any](m map[K]V) (t table[K, V]) {
 	for key, value := range m {
@@ -72,12 +81,12 @@ func (r *rows[K, V]) Entries(yield func(key, value reflect.Value) bool) {
 }
 
 func (r *rows[K, V]) Insert(key, value reflect.Value) {
-	r.set(*pointerTo[K](key), *pointerTo[V](value))
+	r.set(*schema.PointerTo[K](key), *schema.PointerTo[V](value))
 }
 
-func (r *rows[K, V]) Freeze(func(key, value reflect.Value)) (Collection, func()) {
+func (r *rows[K, V]) Freeze(func(key, value reflect.Value)) (schema.Collection, func()) {
 	r.frozen.Add(1)
 	return &rows[K, V]{all: r.all}, func() { r.frozen.Add(-1) }
 }
 
-func (r *rows[K, V]) Copy() Collection { return &rows[K, V]{all: slices.Clone(r.all)} }
+func (r *rows[K, V]) Copy() schema.Collection { return &rows[K, V]{all: slices.Clone(r.all)} }

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
-	"slices"
-	"strings"
 	"sync"
 	"time"
+
+	"example.com/raftactor/internal/value/codec/alias"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A container is a type of another module that hides the program's values, like an ordered map. Its
@@ -28,86 +30,34 @@ type hiding struct {
 	typeFlaw func() error
 }
 
-var hidings sync.Map // *plan to *hiding
+var hidings = schema.NewCache[*hiding]()
 
-func hidingOf(p *plan) *hiding {
-	if h, ok := hidings.Load(p); ok {
-		return h.(*hiding)
-	}
+func hidingOf(p *schema.Plan) *hiding { return hidings.Of(p, newHiding) }
+
+func newHiding(p *schema.Plan) *hiding {
 	h := &hiding{
-		isContainer: len(elementTypes(p)) > 0,
-		typeFlaw:    sync.OnceValue(func() error { return TypeFlaw(p.t, "state") }),
+		isContainer: len(schema.ElementTypes(p)) > 0,
+		typeFlaw:    sync.OnceValue(func() error { return schema.TypeFlaw(p.Type, "state") }),
 	}
-	p.anyPart(func(part *plan) bool {
-		for _, element := range elementTypes(part) {
+	p.AnyPart(func(part *schema.Plan) bool {
+		for _, element := range schema.ElementTypes(part) {
 			h.hasContainers = true
-			h.hasReferences = h.hasReferences || !element.isAny() && element.holdsReferences()
+			h.hasReferences = h.hasReferences || !element.IsAny() && element.HoldsReferences()
 		}
 		return false
 	})
-	h.hasTimeKeys = reaches(p.t, func(t reflect.Type) bool {
-		return t.Kind() == reflect.Map && Contains(t.Key(), reflect.TypeFor[time.Time]())
+	h.hasTimeKeys = schema.Reaches(p.Type, func(t reflect.Type) bool {
+		return t.Kind() == reflect.Map && schema.Contains(t.Key(), reflect.TypeFor[time.Time]())
 	})
-	hidings.Store(p, h)
 	return h
-}
-
-// elementTypes returns the types of the elements of a container, and nil for any other type.
-func elementTypes(p *plan) (elements []*plan) {
-	if a := p.anatomy(); a.nature != natureSealed && (!a.hasSecrets || a.standard != nil) {
-		return nil
-	}
-	seen := []reflect.Type{p.t}
-	for queue := []*plan{p}; len(queue) > 0; queue = queue[1:] {
-		inner := queue[0].internalFields()
-		for _, part := range []*plan{queue[0].key, queue[0].elem} {
-			if part != nil {
-				inner = append(inner, member{plan: part})
-			}
-		}
-		for _, m := range inner {
-			if slices.Contains(seen, m.plan.t) {
-				continue
-			}
-			if seen = append(seen, m.plan.t); m.plan.isElement() {
-				elements = append(elements, m.plan)
-			} else {
-				queue = append(queue, m.plan)
-			}
-		}
-	}
-	return elements
-}
-
-// isElement reports whether a part of a container is an element, and not its own structure.
-func (p *plan) isElement() bool {
-	t := pointedAt(p.t)
-	return p.isAny() || t.PkgPath() != "" && isOfProgram(t.PkgPath()) && !p.isBare && t.Size() > 0
-}
-
-func (p *plan) isAny() bool { return p.kind == reflect.Interface && p.t.NumMethod() == 0 }
-
-// internalFields returns the fields of a struct within a container that may lead to an element.
-// Other goroutines may write to the types of package sync, so it omits their fields.
-func (p *plan) internalFields() (all []member) {
-	root, _, _ := strings.Cut(p.t.PkgPath(), "/")
-	if p.kind != reflect.Struct || p.form != formKind || root == "sync" || isImmutable(p.t) {
-		return nil
-	}
-	for f := range p.t.Fields() {
-		if f.Name != "_" && f.Type.Size() > 0 && !isScalar(f.Type.Kind()) {
-			all = append(all, member{index: f.Index[0], plan: planOf(f.Type)})
-		}
-	}
-	return all
 }
 
 // reached is a value that an exploration has reached.
 type reached struct {
-	typedValue
+	schema.Typed
 	// container is the innermost container around the value, or nil. isInternal is true if the value
 	// is a part of its structure, and isElement if it is one of its elements.
-	container             *plan
+	container             *schema.Plan
 	isInternal, isElement bool
 	// owner numbers the outermost value around it that its own methods encode, from 1 on.
 	owner int
@@ -118,37 +68,38 @@ type reached struct {
 
 // isShareable reports whether the value is a pointer or a map that a restore must not split.
 func (s *reached) isShareable() bool {
-	p := s.plan
-	if s.isInternal || s.isRebuilt || !p.isReference() || p.form == formCollection {
+	p := s.Plan
+	if s.isInternal || s.isRebuilt || !p.IsReference() || p.Form == schema.FormCollection {
 		return false
 	}
-	if p.kind == reflect.Map {
-		return s.value.Len() > 0
+	if p.Kind == reflect.Map {
+		return s.Value.Len() > 0
 	}
-	return !s.value.IsNil() && (!p.isValuePointer() || hidingOf(p.elem).isContainer)
+	return !s.Value.IsNil() && (!p.IsValuePointer() || hidingOf(p.Elem).isContainer)
 }
 
 // An exploration visits the parts of a value, including those within containers. It follows each
 // reference once, and needs no deep stack for a linked list.
 type exploration struct {
 	pending []reached
-	seen    map[reference]bool
-	fields  map[*plan][]member // caches internalFields
+	seen    map[trail.Reference]bool
+	fields  map[*schema.Plan][]schema.Member // caches InternalFields
 	owners  int
 }
 
-func explore(root typedValue, visit func(*reached)) {
+func explore(root schema.Typed, visit func(*reached)) {
 	x := exploration{
-		pending: []reached{{typedValue: root}}, seen: map[reference]bool{}, fields: map[*plan][]member{},
+		pending: []reached{{Typed: root}}, seen: map[trail.Reference]bool{},
+		fields: map[*schema.Plan][]schema.Member{},
 	}
 	var s reached
 	for len(x.pending) > 0 {
 		s, x.pending = x.pending[len(x.pending)-1], x.pending[:len(x.pending)-1]
-		if s.isElement = s.isInternal && s.plan.isElement() && !holdsNode(s.value); s.isElement {
+		if s.isElement = s.isInternal && s.Plan.IsElement() && !holdsNode(s.Value); s.isElement {
 			s.isInternal = false
 		}
 		visit(&s)
-		if id := referenceOf(s.value); id.t == nil || !x.seen[id] {
+		if id := trail.ReferenceOf(s.Value); id.Type == nil || !x.seen[id] {
 			x.seen[id] = true
 			x.descend(s)
 		}
@@ -161,14 +112,14 @@ func holdsNode(v reflect.Value) bool {
 	if v.Kind() != reflect.Interface || v.IsNil() {
 		return false
 	}
-	p := planOf(pointedAt(v.Elem().Type()))
-	return p.anatomy().isForeign && !p.isOwn
+	p := schema.PlanOf(schema.PointedAt(v.Elem().Type()))
+	return p.Anatomy().IsForeign && !p.IsOwn
 }
 
 // descend adds the parts of a value to x.pending.
 func (x *exploration) descend(s reached) {
-	p, v := s.plan, s.value
-	if s.owner == 0 && p.isOwn {
+	p, v := s.Plan, s.Value
+	if s.owner == 0 && p.IsOwn {
 		x.owners++
 		s.owner = x.owners
 	}
@@ -176,50 +127,50 @@ func (x *exploration) descend(s reached) {
 	case s.isInternal:
 	case hidingOf(p).isContainer:
 		s.container, s.isInternal = p, true
-	case p.anatomy().nature != natureParts:
+	case p.Anatomy().Nature != schema.NatureParts:
 		return
-	case s.container != nil && p.isOwn:
+	case s.container != nil && p.IsOwn:
 		s.isRebuilt = true
 	}
-	add := func(p *plan, v reflect.Value) {
-		if s.typedValue = (typedValue{p, v}); !p.isBare {
+	add := func(p *schema.Plan, v reflect.Value) {
+		if s.Typed = (schema.Typed{Plan: p, Value: v}); !p.IsBare {
 			x.pending = append(x.pending, s)
 		}
 	}
 	addEntry := func(key, value reflect.Value) bool {
-		add(p.key, addressable(key))
-		add(p.elem, addressable(value))
+		add(p.Key, schema.Addressable(key))
+		add(p.Elem, schema.Addressable(value))
 		return true
 	}
 	switch {
-	case p.form == formCollection:
-		if c := slotOf(v).filled(); c != nil {
+	case p.Form == schema.FormCollection:
+		if c := schema.SlotOf(v).Filled(); c != nil {
 			c.Entries(addEntry)
 		}
-	case p.kind == reflect.Struct:
+	case p.Kind == reflect.Struct:
 		for _, m := range x.fieldsOf(p, s.isInternal) {
-			add(m.plan, fieldOf(v, m.index))
+			add(m.Plan, schema.FieldOf(v, m.Index))
 		}
-	case p.kind == reflect.Slice || p.kind == reflect.Array:
-		for i := 0; i < v.Len() && !p.elem.isBare; i++ {
-			add(p.elem, v.Index(i))
+	case p.Kind == reflect.Slice || p.Kind == reflect.Array:
+		for i := 0; i < v.Len() && !p.Elem.IsBare; i++ {
+			add(p.Elem, v.Index(i))
 		}
-	case p.kind == reflect.Map:
+	case p.Kind == reflect.Map:
 		v.Seq2()(addEntry)
-	case isImmutable(p.t) || v.IsZero():
-	case p.kind == reflect.Pointer:
-		add(p.elem, v.Elem())
-	case p.kind == reflect.Interface && (p.isAny() || !s.isInternal):
-		add(planOf(v.Elem().Type()), addressable(v.Elem()))
+	case schema.IsImmutable(p.Type) || v.IsZero():
+	case p.Kind == reflect.Pointer:
+		add(p.Elem, v.Elem())
+	case p.Kind == reflect.Interface && (p.IsAny() || !s.isInternal):
+		add(schema.PlanOf(v.Elem().Type()), schema.Addressable(v.Elem()))
 	}
 }
 
-func (x *exploration) fieldsOf(p *plan, isInternal bool) []member {
+func (x *exploration) fieldsOf(p *schema.Plan, isInternal bool) []schema.Member {
 	if !isInternal {
-		return p.anatomy().members
+		return p.Anatomy().Members
 	}
 	if _, ok := x.fields[p]; !ok {
-		x.fields[p] = p.internalFields()
+		x.fields[p] = p.InternalFields()
 	}
 	return x.fields[p]
 }
@@ -231,33 +182,33 @@ type contents struct {
 	// isFilled is true if an element or an empty interface in a container is set.
 	isFilled bool
 	// references contains the pointers and maps of the elements.
-	references map[reference]bool
+	references map[trail.Reference]bool
 	// keyZones contains the zones of the times in the keys of maps, and heldZones the zones that the
 	// value stores by themselves.
 	keyZones, heldZones map[*time.Location]bool
 }
 
-func contentsOf(v typedValue) contents {
+func contentsOf(v schema.Typed) contents {
 	c := contents{
-		elements: map[uint64]reached{}, references: map[reference]bool{},
+		elements: map[uint64]reached{}, references: map[trail.Reference]bool{},
 		keyZones: map[*time.Location]bool{}, heldZones: map[*time.Location]bool{},
 	}
 	explore(v, func(s *reached) {
 		if s.container != nil && s.isShareable() {
-			c.references[referenceOf(s.value)] = true
+			c.references[trail.ReferenceOf(s.Value)] = true
 		}
-		if s.isElement || s.isInternal && s.plan.isAny() {
-			c.isFilled = c.isFilled || !s.value.IsZero()
+		if s.isElement || s.isInternal && s.Plan.IsAny() {
+			c.isFilled = c.isFilled || !s.Value.IsZero()
 		}
 		if s.isElement {
-			c.elements[fingerprint(s.plan, s.value)] = *s
+			c.elements[comparer.Fingerprint(s.Plan, s.Value)] = *s
 		}
-		if s.plan.t == reflect.TypeFor[*time.Location]() {
-			c.heldZones[*pointerTo[*time.Location](s.value)] = true
+		if s.Plan.Type == reflect.TypeFor[*time.Location]() {
+			c.heldZones[*schema.PointerTo[*time.Location](s.Value)] = true
 		}
-		if s.plan.kind == reflect.Map && s.plan.key.hasTimes && !s.plan.key.isAny() {
-			for key := range s.value.Seq() {
-				eachTime(addressable(key), func(t time.Time) { c.keyZones[t.Location()] = true })
+		if s.Plan.Kind == reflect.Map && s.Plan.Key.HasTimes && !s.Plan.Key.IsAny() {
+			for key := range s.Value.Seq() {
+				eachTime(schema.Addressable(key), func(t time.Time) { c.keyZones[t.Location()] = true })
 			}
 		}
 	})
@@ -267,19 +218,20 @@ func contentsOf(v typedValue) contents {
 
 // inspectOwn records a flaw if data, which the methods of v have written, does not restore what v
 // hides from a fingerprint.
-func (e *encoder) inspectOwn(p *plan, v reflect.Value, data []byte) {
+func (e *encoder) inspectOwn(p *schema.Plan, v reflect.Value, data []byte) {
 	if !e.flaws.isSearching() {
 		return
 	}
 	if h := hidingOf(p); !h.hasContainers && !h.hasTimeKeys {
 		return
 	}
-	again := reflect.New(p.t).Elem()
+	again := reflect.New(p.Type).Elem()
 	if decodeJSON(data, p, again, stateRules) != nil {
 		return // checkOwn reports that
 	}
-	if err := contentsOf(typedValue{p, v}).checkKept(contentsOf(typedValue{p, again})); err != nil {
-		e.flaws.add(fmt.Errorf("%s: %w", e.path(), err))
+	original := contentsOf(schema.Typed{Plan: p, Value: v})
+	if err := original.checkKept(contentsOf(schema.Typed{Plan: p, Value: again})); err != nil {
+		e.flaws.add(fmt.Errorf("%s: %w", e.Path(), err))
 	}
 }
 
@@ -294,45 +246,46 @@ func (c contents) checkKept(restored contents) error {
 		return nil
 	}
 	for sum, s := range restored.elements {
-		if _, ok := c.elements[sum]; ok || sum != fingerprint(s.plan, s.value) { // see hasChanged
+		// A fingerprint proves nothing if it is not repeatable.
+		if _, ok := c.elements[sum]; ok || sum != comparer.Fingerprint(s.Plan, s.Value) {
 			continue
 		}
-		if s.plan.isAny() {
+		if s.Plan.IsAny() {
 			return fmt.Errorf("%v restores an element as a %v that it did not contain: use a "+
-				"container with a type parameter, a slice or a map", s.container.t, s.value.Elem().Type())
+				"container with a type parameter, a slice or a map", s.container.Type, s.Value.Elem().Type())
 		}
 		return fmt.Errorf("a %v in %v comes back changed: let JSON restore all of its fields%s",
-			s.plan.t, s.container.t, orTag)
+			s.Plan.Type, s.container.Type, schema.OrTag)
 	}
 	if len(restored.references) > len(c.references) {
-		return fmt.Errorf("the elements of a container share a pointer or a map, and %w", errSplit)
+		return fmt.Errorf("the elements of a container share a pointer or a map, and %w", alias.ErrSplit)
 	}
 	return nil
 }
 
 // findHiddenSplit returns a flaw if an element of a container shares a pointer or a map with a part
 // of the state that is encoded separately. No label can reach into the container.
-func findHiddenSplit(p *plan, v reflect.Value) (flaw error) {
+func findHiddenSplit(p *schema.Plan, v reflect.Value) (flaw error) {
 	if !hidingOf(p).hasReferences {
 		return nil
 	}
-	type holder struct {
+	type keeper struct {
 		owner     int
-		container *plan
+		container *schema.Plan
 	}
-	holders := map[reference]holder{}
-	explore(typedValue{p, v}, func(s *reached) {
+	keepers := map[trail.Reference]keeper{}
+	explore(schema.Typed{Plan: p, Value: v}, func(s *reached) {
 		if flaw != nil || !s.isShareable() {
 			return
 		}
-		id := referenceOf(s.value)
-		first, ok := holders[id]
+		id := trail.ReferenceOf(s.Value)
+		first, ok := keepers[id]
 		if !ok || first.owner == s.owner && s.container != nil {
-			holders[id] = holder{s.owner, s.container}
+			keepers[id] = keeper{s.owner, s.container}
 		} else if container := cmp.Or(first.container, s.container); container != nil &&
 			first.owner != s.owner {
-			flaw = fmt.Errorf("%s: a %v in %v is also outside of it, and %w", p.name, s.plan.t,
-				container.t, errSplit)
+			flaw = fmt.Errorf("%s: a %v in %v is also outside of it, and %w", p.Name, s.Plan.Type,
+				container.Type, alias.ErrSplit)
 		}
 	})
 	return flaw

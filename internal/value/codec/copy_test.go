@@ -16,18 +16,21 @@ import (
 	"pgregory.net/rapid"
 
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/value/codec/clone"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
-func attachNothing(Collection) {}
+func attachNothing(schema.Collection) {}
 
 // erase zeroes all memory that a state can reach, as commands might.
 func erase(state any) {
 	var all []reflect.Value
-	walk(reflect.ValueOf(state).Elem(), func(v reflect.Value) bool {
+	schema.Walk(reflect.ValueOf(state).Elem(), func(v reflect.Value) bool {
 		if v.Kind() == reflect.Slice {
 			all = append(all, v.Slice(0, v.Len()))
 		} else if v.Kind() == reflect.Map {
-			all = append(all, addressable(v))
+			all = append(all, schema.Addressable(v))
 		} else if v.Kind() == reflect.Pointer && !v.IsNil() {
 			all = append(all, v.Elem())
 		}
@@ -84,7 +87,7 @@ func (g generator) largeState() reflect.Value {
 	})).Elem()
 	newLarge := func() reflect.Value {
 		m := reflect.MakeMap(large)
-		for i := range copiedMapEntriesMin + 1 {
+		for i := range clone.MapEntriesMin + 1 {
 			k, v := reflect.ValueOf(i*37%101-9), reflect.Zero(elem)
 			if key.Kind() == reflect.String {
 				k = reflect.ValueOf(fmt.Sprint("key-", k))
@@ -132,7 +135,7 @@ func TestACopyKeepsTwoIndexesOfTheSameRecords(t *testing.T) {
 		ByID   map[int]*user
 		ByName map[string]*user
 	}{map[int]*user{}, map[string]*user{}}
-	for id := range 2 * copiedMapEntriesMin {
+	for id := range 2 * clone.MapEntriesMin {
 		state.ByID[id] = &user{id}
 		state.ByName[fmt.Sprint("user", id)] = state.ByID[id]
 	}
@@ -154,7 +157,7 @@ func TestACopyFreezesAndReleasesItsCollections(t *testing.T) {
 			if !checkCopyOf(t, state, func() { state.Rows.set(1, "b"); state.List[0]++ }) {
 				t.Error("the state was not copied")
 			}
-			if got := state.Rows.held.frozen.Load(); got != 0 {
+			if got := state.Rows.stored().frozen.Load(); got != 0 {
 				t.Errorf("%d views are left", got)
 			}
 		})
@@ -165,11 +168,11 @@ func TestACopyThatIsTooDeepReleasesItsCollections(t *testing.T) {
 	state := &struct {
 		Rows table[int, string]
 		Head *link
-	}{tableOf(map[int]string{1: "a"}), listOf(stackDepthMax)}
-	image, err := Settings{}.Capture(state, OriginNew, func(Collection) {})
+	}{tableOf(map[int]string{1: "a"}), listOf(trail.StackDepthMax)}
+	image, err := Settings{}.Capture(state, OriginNew, func(schema.Collection) {})
 	must(t, err)
 	image.Release()
-	if got := state.Rows.held.frozen.Load(); got != 0 {
+	if got := state.Rows.stored().frozen.Load(); got != 0 {
 		t.Errorf("%d views are left", got)
 	}
 }
@@ -236,7 +239,7 @@ func (b ballot) MarshalJSON() ([]byte, error) { return json.Marshal(map[int]int(
 
 func TestAStateWhoseMethodReadsAMapIsNotCopied(t *testing.T) {
 	state := &struct{ Votes ballot }{ballot{}}
-	for n := range copiedMapEntriesMin {
+	for n := range clone.MapEntriesMin {
 		state.Votes[n] = n
 	}
 	if checkCopyOf(t, state, func() { erase(state) }) {
@@ -258,7 +261,7 @@ func TestTheEntriesOfACopysCollectionAreVerified(t *testing.T) {
 
 func TestACopyReportsEachCollectionThatItFreezes(t *testing.T) {
 	state, count := new(tableOf(map[int][]int{1: {1}})), 0
-	image, err := plainSettings.Capture(state, OriginNew, func(Collection) { count++ })
+	image, err := plainSettings.Capture(state, OriginNew, func(schema.Collection) { count++ })
 	must(t, err)
 	if image.Release(); count == 0 {
 		t.Error("the collection was frozen without a call of found")

@@ -1,7 +1,6 @@
 package codec
 
 import (
-	"bytes"
 	"encoding/json"
 	"reflect"
 )
@@ -61,40 +60,6 @@ func hasDroppedName(before, after []byte) bool {
 		}
 	}
 	return false
-}
-
-// withoutEmptyParts returns a JSON document in which empty arrays and objects are null, and objects
-// have no fields that are null.
-func withoutEmptyParts(data []byte) []byte {
-	var document any
-	d := json.NewDecoder(bytes.NewReader(data))
-	if d.UseNumber(); d.Decode(&document) != nil {
-		return data
-	}
-	pruned, _ := json.Marshal(prune(document))
-	return pruned
-}
-
-func prune(document any) any {
-	switch document := document.(type) {
-	case map[string]any:
-		for name, value := range document {
-			if document[name] = prune(value); document[name] == nil {
-				delete(document, name)
-			}
-		}
-		if len(document) == 0 {
-			return nil
-		}
-	case []any:
-		for i, value := range document {
-			document[i] = prune(value)
-		}
-		if len(document) == 0 {
-			return nil
-		}
-	}
-	return document
 }
 
 // zeroTime is the text of Go's zero time.

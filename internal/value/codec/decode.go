@@ -14,12 +14,15 @@ import (
 	"unsafe"
 
 	"example.com/raftactor/internal/value/codec/internal/literal"
+	"example.com/raftactor/internal/value/codec/internal/syntax"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // rules decide what a decoder accepts.
 type rules struct {
 	depthMax   int
-	isExtended bool    // accept the extensions of JSON in signs.go
+	isExtended bool    // accept the extensions of JSON
 	isState    bool    // the input was written from a state
 	isResult   bool    // the input is a result or an answer
 	rejects    content // the kinds of value that make an unknown field an error
@@ -44,23 +47,23 @@ type rules struct {
 
 var (
 	proposedRules = rules{
-		depthMax: commandDepthMax, rejects: hasValue | hasSet | hasEmptyObject,
+		depthMax: trail.CommandDepthMax, rejects: hasValue | hasSet | hasEmptyObject,
 		onDrop: func(err error) error { return err },
 	}
-	storedRules  = rules{depthMax: commandDepthMax, isExtended: true, rejects: hasValue}
+	storedRules  = rules{depthMax: trail.CommandDepthMax, isExtended: true, rejects: hasValue}
 	lenientRules = rules{
-		depthMax: stateDepthMax, isExtended: true, isResult: true, hasExactNames: true,
+		depthMax: trail.StateDepthMax, isExtended: true, isResult: true, hasExactNames: true,
 	}
 	stateRules = rules{
-		depthMax: stateDepthMax, isExtended: true, isState: true, rejects: hasValue | hasSet,
+		depthMax: trail.StateDepthMax, isExtended: true, isState: true, rejects: hasValue | hasSet,
 		hasExactNames: true,
 	}
 )
 
 // A decoder decodes its input into values.
 type decoder struct {
-	scanner
-	trail
+	syntax.Scanner
+	trail.Trail
 	rules rules
 
 	isTolerant bool        // unknown fields do not end the decoding
@@ -84,63 +87,63 @@ var decoders = sync.Pool{New: func() any { return new(decoder) }}
 
 func newDecoder(data []byte, root string, r rules) *decoder {
 	d := decoders.Get().(*decoder)
-	d.buf, d.rules = data, r
-	d.start(root, r.depthMax)
+	d.Buf, d.rules = data, r
+	d.Start(root, r.depthMax)
 	return d
 }
 
 func (d *decoder) release() {
-	if cap(d.unescaped) > chunkBytes || len(d.steps) > 0 {
+	if cap(d.Unescaped) > syntax.ChunkBytes || len(d.Steps) > 0 {
 		return
 	}
-	d.start("", 0)
-	steps, unescaped := d.steps, d.unescaped
+	d.Start("", 0)
+	steps, unescaped := d.Steps, d.Unescaped
 	*d = decoder{} // much faster than a literal with fields
-	d.steps, d.unescaped = steps, unescaped
+	d.Steps, d.Unescaped = steps, unescaped
 	decoders.Put(d)
 }
 
 // whole decodes all of the input.
-func (d *decoder) whole(p *plan, v reflect.Value) error {
+func (d *decoder) whole(p *schema.Plan, v reflect.Value) error {
 	if err := d.value(p, v); err != nil {
 		return err
 	}
-	d.isStrict = d.follows(strictMark)
-	return d.end()
+	d.isStrict = d.Follows(strictMark)
+	return d.End()
 }
 
-func (d *decoder) acceptSign(sign byte) bool { return d.rules.isExtended && d.accept(sign) }
+func (d *decoder) acceptSign(sign byte) bool { return d.rules.isExtended && d.Accept(sign) }
 
 // open consumes the start of an object or an array.
-func (d *decoder) open(c byte, p *plan) error {
-	if !d.accept(c) {
-		return d.unexpected(fmt.Sprintf("%q for %v", c, p.t))
+func (d *decoder) open(c byte, p *schema.Plan) error {
+	if !d.Accept(c) {
+		return d.Unexpected(fmt.Sprintf("%q for %v", c, p.Type))
 	}
-	if len(d.steps) >= d.depthMax {
-		return d.tooDeep()
+	if len(d.Steps) >= d.DepthMax {
+		return d.TooDeep()
 	}
 	return nil
 }
 
 // child decodes a value that is nested in the current one.
-func (d *decoder) child(s step, p *plan, v reflect.Value) error {
+func (d *decoder) child(s trail.Step, p *schema.Plan, v reflect.Value) error {
 	if d.isAtBareScalar(p) { // the common case: push the step only for an error
 		err := d.scalar(p, v)
 		if err != nil {
-			_ = d.push(s)
+			_ = d.Push(s)
 		}
 		return err
 	}
-	err := d.push(s)
+	err := d.Push(s)
 	switch {
 	case err != nil:
-	case d.isStackFull():
-		err = onNewStack(func() error { return d.element(p, v) })
+	case d.IsStackFull():
+		err = trail.OnNewStack(func() error { return d.element(p, v) })
 	default:
 		err = d.element(p, v)
 	}
 	if err == nil {
-		d.pop()
+		d.Pop()
 	}
 	return err
 }
@@ -148,17 +151,17 @@ func (d *decoder) child(s step, p *plan, v reflect.Value) error {
 // isAtBareScalar reports whether the next value is a plain JSON string, number or boolean for a
 // type without unmarshal methods. It is false in a state, where white space after a value may carry
 // data.
-func (d *decoder) isAtBareScalar(p *plan) bool {
-	if !p.isBare || d.rules.isState || len(d.steps) >= d.depthMax {
+func (d *decoder) isAtBareScalar(p *schema.Plan) bool {
+	if !p.IsBare || d.rules.isState || len(d.Steps) >= d.DepthMax {
 		return false
 	}
-	next := d.peek()
+	next := d.Peek()
 	return next == '"' || literal.IsDigit(next) || next == '-' || next == 't' || next == 'f'
 }
 
 // element decodes a value. In a state, it also reads the labels that may follow the value, and
 // restores the sharing that they record.
-func (d *decoder) element(p *plan, v reflect.Value) error {
+func (d *decoder) element(p *schema.Plan, v reflect.Value) error {
 	if err := d.value(p, v); err != nil || !d.rules.isState {
 		return err
 	}
@@ -170,116 +173,116 @@ func (d *decoder) element(p *plan, v reflect.Value) error {
 
 // value decodes a value. In a state, it also applies the note that may follow the value: white
 // space that encodes a detail such as a time zone.
-func (d *decoder) value(p *plan, v reflect.Value) error {
-	if err := d.bareValue(p, v); err != nil || !d.rules.isState || !d.follows('\n') {
+func (d *decoder) value(p *schema.Plan, v reflect.Value) error {
+	if err := d.bareValue(p, v); err != nil || !d.rules.isState || !d.Follows('\n') {
 		return err
 	}
 	return d.correct(p, v)
 }
 
-func (d *decoder) bareValue(p *plan, v reflect.Value) error {
-	switch next := d.peek(); {
-	case next == signReference && d.rules.isState:
-		d.next++
+func (d *decoder) bareValue(p *schema.Plan, v reflect.Value) error {
+	switch next := d.Peek(); {
+	case next == syntax.SignReference && d.rules.isState:
+		d.Next++
 		return d.referred(p, v)
-	case p.kind == reflect.Pointer:
+	case p.Kind == reflect.Pointer:
 		return d.pointer(p, v)
-	case next == signStructure && d.acceptSign(next):
+	case next == syntax.SignStructure && d.acceptSign(next):
 		return d.rescued(p, v)
-	case p.form == formTime && next == '"':
-		text, err := d.string()
+	case p.Form == schema.FormTime && next == '"':
+		text, err := d.Text()
 		if err != nil {
 			return err
 		}
-		return d.SetTime(pointerTo[time.Time](v), text)
-	case p.isOwn:
+		return d.SetTime(schema.PointerTo[time.Time](v), text)
+	case p.IsOwn:
 		return d.own(p, v)
 	}
 	return d.structure(p, v)
 }
 
-func (d *decoder) pointer(p *plan, v reflect.Value) error {
-	if !d.acceptSign(signPointer) && d.peek() == 'n' {
+func (d *decoder) pointer(p *schema.Plan, v reflect.Value) error {
+	if !d.acceptSign(syntax.SignPointer) && d.Peek() == 'n' {
 		return d.null(p, v)
 	}
-	if p.elem.kind == reflect.Pointer && p.isRecursive { // guard against endless pointers to pointers
-		return d.child(step{index: -1}, p.elem, allocated(v))
+	if p.Elem.Kind == reflect.Pointer && p.IsRecursive { // guard against endless pointers to pointers
+		return d.child(trail.Step{Index: -1}, p.Elem, schema.Allocated(v))
 	}
-	return d.value(p.elem, allocated(v))
+	return d.value(p.Elem, schema.Allocated(v))
 }
 
 // null consumes a null, and sets the value to nil if its type allows that.
-func (d *decoder) null(p *plan, v reflect.Value) error {
-	switch p.kind {
+func (d *decoder) null(p *schema.Plan, v reflect.Value) error {
+	switch p.Kind {
 	case reflect.Pointer, reflect.Map, reflect.Slice, reflect.Interface:
 		v.SetZero()
 	}
-	if p.form == formCollection {
+	if p.Form == schema.FormCollection {
 		v.SetZero()
 	}
-	return d.word("null")
+	return d.Word("null")
 }
 
 // structure decodes a value according to its kind, ignoring its type's unmarshal methods.
-func (d *decoder) structure(p *plan, v reflect.Value) error {
-	switch next := d.peek(); {
+func (d *decoder) structure(p *schema.Plan, v reflect.Value) error {
+	switch next := d.Peek(); {
 	case next == 'n':
 		return d.null(p, v)
 	case (next == '{' || next == '[') && d.quickElement(p, v):
 		return nil
-	case p.form == formCollection || p.kind == reflect.Map:
+	case p.Form == schema.FormCollection || p.Kind == reflect.Map:
 		return d.entries(p, v)
-	case p.form == formMessage && d.rules.isResult && d.accept(signScalar):
+	case p.Form == schema.FormMessage && d.rules.isResult && d.Accept(syntax.SignScalar):
 		return d.quotedMessage(v)
-	case p.form == formMessage:
+	case p.Form == schema.FormMessage:
 		return d.message(v)
-	case p.kind == reflect.Struct:
-		return d.object(p, p.fields, v)
-	case p.kind == reflect.Slice && p.elem.kind == reflect.Uint8 && next == '"':
+	case p.Kind == reflect.Struct:
+		return d.object(p, p.Fields, v)
+	case p.Kind == reflect.Slice && p.Elem.Kind == reflect.Uint8 && next == '"':
 		data, err := d.bytes()
 		v.SetBytes(data)
 		return err
-	case p.kind == reflect.Slice || p.kind == reflect.Array:
+	case p.Kind == reflect.Slice || p.Kind == reflect.Array:
 		return d.array(p, v)
-	case p.kind == reflect.Interface:
+	case p.Kind == reflect.Interface:
 		data, err := d.raw()
 		if err != nil {
 			return err
 		}
 		return json.Unmarshal(data, v.Addr().Interface())
-	case next == signScalar && d.acceptSign(next):
+	case next == syntax.SignScalar && d.acceptSign(next):
 		return d.extendedScalar(p, v)
 	}
 	return d.scalar(p, v)
 }
 
-func (d *decoder) scalar(p *plan, v reflect.Value) error {
-	switch next := d.peek(); {
-	case p.kind == reflect.Bool:
+func (d *decoder) scalar(p *schema.Plan, v reflect.Value) error {
+	switch next := d.Peek(); {
+	case p.Kind == reflect.Bool:
 		v.SetBool(next == 't')
-		return d.word(strconv.FormatBool(next == 't'))
-	case p.kind == reflect.String && (p.form != formNumber || next == '"'):
-		text, err := d.string()
-		if err == nil && p.form == formNumber && !literal.IsNumber(text) {
+		return d.Word(strconv.FormatBool(next == 't'))
+	case p.Kind == reflect.String && (p.Form != schema.FormNumber || next == '"'):
+		text, err := d.Text()
+		if err == nil && p.Form == schema.FormNumber && !literal.IsNumber(text) {
 			return fmt.Errorf("%.40q is not a number", text)
 		}
 		v.SetString(d.newString(text))
 		return err
 	}
-	text, err := d.number()
+	text, err := d.Number()
 	if err != nil {
 		return err
 	}
 	return setNumber(v, text)
 }
 
-func (d *decoder) extendedScalar(p *plan, v reflect.Value) error {
-	if p.kind == reflect.String {
+func (d *decoder) extendedScalar(p *schema.Plan, v reflect.Value) error {
+	if p.Kind == reflect.String {
 		data, err := d.bytes()
 		v.SetString(string(data))
 		return err
 	}
-	text, err := d.string()
+	text, err := d.Text()
 	if err != nil {
 		return err
 	}
@@ -287,7 +290,7 @@ func (d *decoder) extendedScalar(p *plan, v reflect.Value) error {
 }
 
 func (d *decoder) bytes() ([]byte, error) {
-	text, err := d.string()
+	text, err := d.Text()
 	if err != nil {
 		return nil, err
 	}
@@ -331,22 +334,22 @@ func setNumber(v reflect.Value, text []byte) error {
 	return fmt.Errorf("%.40q is not a value of %v", text, v.Type())
 }
 
-func (d *decoder) array(p *plan, v reflect.Value) error {
+func (d *decoder) array(p *schema.Plan, v reflect.Value) error {
 	if err := d.open('[', p); err != nil {
 		return err
 	}
 	for n := 0; ; n++ {
-		more, err := d.more(']', n == 0)
+		more, err := d.More(']', n == 0)
 		if !more {
 			truncate(v, n)
 			return err
 		}
-		if p.kind == reflect.Slice && n == v.Len() {
+		if p.Kind == reflect.Slice && n == v.Len() {
 			v.Grow(1)
 			v.SetLen(n + 1)
 		}
 		if n < v.Len() {
-			err = d.child(step{index: n}, p.elem, v.Index(n))
+			err = d.child(trail.Step{Index: n}, p.Elem, v.Index(n))
 		} else {
 			err = d.surplus(n)
 		}
@@ -370,14 +373,14 @@ func truncate(v reflect.Value, n int) {
 	}
 }
 
-func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
+func (d *decoder) object(p *schema.Plan, fields []schema.Field, v reflect.Value) error {
 	if err := d.open('{', p); err != nil {
 		return err
 	}
 	seen := newFieldSet(fields)
 	var unknown unknownFields
 	for isFirst, i := true, -1; ; isFirst = false {
-		if more, err := d.more('}', isFirst); !more {
+		if more, err := d.More('}', isFirst); !more {
 			if err == nil && d.gaps != nil {
 				d.noteGaps(fields, v, seen)
 			}
@@ -401,7 +404,7 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 		switch {
 		case known >= 0:
 			err = d.field(&fields[known], v)
-		case d.finds != nil && !p.isOwn:
+		case d.finds != nil && !p.IsOwn:
 			err = d.keepUnknown(other, &unknown)
 		default:
 			err = d.unknown(other)
@@ -416,32 +419,32 @@ func (d *decoder) object(p *plan, fields []field, v reflect.Value) error {
 // else -1 and the name. Fields are usually written in order, so name first tries fields[likely],
 // and moves on to the next field as long as the tried one may be omitted. Only then does it search
 // all fields.
-func (d *decoder) name(fields []field, likely int) (index int, name []byte, err error) {
-	rest := d.buf[d.next:]
+func (d *decoder) name(fields []schema.Field, likely int) (index int, name []byte, err error) {
+	rest := d.Buf[d.Next:]
 	for i := likely; i < len(fields); i++ {
 		f := &fields[i]
-		if n := len(f.quoted); n <= len(rest) && string(rest[:n]) == f.quoted {
-			d.next += n
+		if n := len(f.Quoted); n <= len(rest) && string(rest[:n]) == f.Quoted {
+			d.Next += n
 			return i, nil, nil
 		}
-		if !f.omitsEmpty && !f.omitsZero {
+		if !f.OmitsEmpty && !f.OmitsZero {
 			break
 		}
 	}
-	if name, err = d.string(); err != nil {
+	if name, err = d.Text(); err != nil {
 		return -1, nil, err
 	}
 	return lookUp(fields, name, likely), name, nil
 }
 
 // lookUp returns the index of the field with a name, or -1. It starts at the likely index.
-func lookUp(fields []field, name []byte, likely int) int {
+func lookUp(fields []schema.Field, name []byte, likely int) int {
 	for n := range fields {
 		i := likely + n
 		if i >= len(fields) {
 			i -= len(fields)
 		}
-		if fields[i].name == string(name) {
+		if fields[i].Name == string(name) {
 			return i
 		}
 	}
@@ -452,7 +455,7 @@ func lookUp(fields []field, name []byte, likely int) int {
 type fieldSet []uint64
 
 // newFieldSet returns an empty set. For up to 256 fields, the compiler keeps it on the stack.
-func newFieldSet(fields []field) fieldSet { return make(fieldSet, (len(fields)+63)/64) }
+func newFieldSet(fields []schema.Field) fieldSet { return make(fieldSet, (len(fields)+63)/64) }
 
 func (s fieldSet) add(i int)      { s[i/64] |= 1 << (i % 64) }
 func (s fieldSet) has(i int) bool { return i/64 < len(s) && s[i/64]&(1<<(i%64)) != 0 }
@@ -460,53 +463,53 @@ func (s fieldSet) has(i int) bool { return i/64 < len(s) && s[i/64]&(1<<(i%64)) 
 // inOtherCase returns the index of the field whose name differs from name only in case, or -1.
 // encoding/json accepts these names, too. But the program that wrote the data may have two fields,
 // such as ID and Id, of which this program knows only one. inOtherCase returns -1 if the data shows
-// that: exactMark follows the name, or, with hasExactNames, the field was already decoded.
-func (d *decoder) inOtherCase(name string, fields []field, seen fieldSet) int {
-	i := slices.IndexFunc(fields, func(f field) bool { return strings.EqualFold(f.name, name) })
-	if i < 0 || d.rules.hasExactNames && seen.has(i) || d.followsAll(exactMark) {
+// that: schema.ExactMark follows the name, or, with hasExactNames, the field was already decoded.
+func (d *decoder) inOtherCase(name string, fields []schema.Field, seen fieldSet) int {
+	i := slices.IndexFunc(fields, func(f schema.Field) bool { return strings.EqualFold(f.Name, name) })
+	if i < 0 || d.rules.hasExactNames && seen.has(i) || d.FollowsAll(schema.ExactMark) {
 		return -1
 	}
 	return i
 }
 
-func (d *decoder) field(f *field, outer reflect.Value) error {
-	if err := d.expect(':'); err != nil {
+func (d *decoder) field(f *schema.Field, outer reflect.Value) error {
+	if err := d.Expect(':'); err != nil {
 		return err
 	}
-	s, v := step{name: f.goName}, create(outer, f.index)
-	if !f.isQuoted || d.peek() != '"' {
-		return d.child(s, f.plan, v)
+	s, v := trail.Step{Name: f.GoName}, schema.Create(outer, f.Index)
+	if !f.IsQuoted || d.Peek() != '"' {
+		return d.child(s, f.Plan, v)
 	}
-	if err := d.push(s); err != nil {
+	if err := d.Push(s); err != nil {
 		return err
 	}
-	err := d.quoted(f.plan, v)
+	err := d.quoted(f.Plan, v)
 	if err == nil && d.rules.isState {
-		target := planOf(pointedAt(f.plan.t))
-		err = errors.Join(d.correct(target, reflect.Indirect(v)), d.share(f.plan, v))
+		target := schema.PlanOf(schema.PointedAt(f.Plan.Type))
+		err = errors.Join(d.correct(target, reflect.Indirect(v)), d.share(f.Plan, v))
 	}
 	if err == nil {
-		d.pop()
+		d.Pop()
 	}
 	return err
 }
 
 // quoted decodes a field with the tag option "string".
-func (d *decoder) quoted(p *plan, v reflect.Value) error {
-	text, err := d.string()
+func (d *decoder) quoted(p *schema.Plan, v reflect.Value) error {
+	text, err := d.Text()
 	if err != nil {
 		return err
 	}
 	target := p
-	if p.kind == reflect.Pointer {
-		target = p.elem
+	if p.Kind == reflect.Pointer {
+		target = p.Elem
 	}
 	isNumeric := len(text) > 0 && (literal.IsDigit(text[0]) || text[0] == '-')
-	isString := target.kind == reflect.String && target.form != formNumber
-	if isNumeric && !isString && !target.unmarshals() {
-		return setNumber(allocated(v), text) // even with leading zeros
+	isString := target.Kind == reflect.String && target.Form != schema.FormNumber
+	if isNumeric && !isString && !target.Unmarshals() {
+		return setNumber(schema.Allocated(v), text) // even with leading zeros
 	}
-	if err = decodeJSON(text, p, v, d.rules); err != nil && target.isOwn {
+	if err = decodeJSON(text, p, v, d.rules); err != nil && target.IsOwn {
 		own := literal.AppendString(nil, string(text)) // pass the whole string to the type's method
 		return decodeJSON(own, p, v, d.rules)
 	}
@@ -514,7 +517,7 @@ func (d *decoder) quoted(p *plan, v reflect.Value) error {
 }
 
 // decodeJSON decodes a value from a complete piece of JSON in memory.
-func decodeJSON(data []byte, p *plan, v reflect.Value, r rules) error {
+func decodeJSON(data []byte, p *schema.Plan, v reflect.Value, r rules) error {
 	d := newDecoder(data, "", r)
 	defer d.release()
 	return d.whole(p, v)

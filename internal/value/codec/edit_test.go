@@ -127,7 +127,8 @@ func TestAnEditOfARestoredValueKeepsItsHash(t *testing.T) {
 func TestAGraphThatOnlyItsMethodsCanEncodeHasSnapshots(t *testing.T) {
 	parent := &family{}
 	parent.change()
-	got := restored(t, new(tableOf(map[int]*family{1: parent}))).(*table[int, *family]).held.all[0].value
+	families := restored(t, new(tableOf(map[int]*family{1: parent}))).(*table[int, *family])
+	got := families.stored().all[0].value
 	if got.Children[0].Parent != got {
 		t.Errorf("got %+v", got)
 	}

@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"slices"
 	"unsafe"
+
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A large state consists of many elements: those of its slices, and the values of its maps and
@@ -12,23 +14,23 @@ import (
 
 // quickElement encodes the current value with package quick if it is an element of a state, and
 // reports whether it has done so.
-func (e *encoder) quickElement(p *plan, v reflect.Value) bool {
-	return len(e.steps) > 0 && !e.isAtField() && e.quickly(p, v)
+func (e *encoder) quickElement(p *schema.Plan, v reflect.Value) bool {
+	return len(e.Steps) > 0 && !e.IsAtField() && e.quickly(p, v)
 }
 
-func (e *encoder) quickly(p *plan, v reflect.Value) (ok bool) {
+func (e *encoder) quickly(p *schema.Plan, v reflect.Value) (ok bool) {
 	if e.mode != modeState || e.kept != nil || e.byFields != nil {
 		return false
 	}
 	var nonZeros int
-	e.buf, nonZeros, ok = p.layout().AppendElement(e.buf, v, e)
+	e.buf, nonZeros, ok = quickLayoutOf(p).AppendElement(e.buf, v, e)
 	e.nonZeros += nonZeros
 	return ok
 }
 
 // quickEntry is quickElement for the value of an entry of a frozen collection. If the entry shares
 // nothing within itself, it needs no first pass of its labels either.
-func (e *encoder) quickEntry(p *plan, v reflect.Value) bool {
+func (e *encoder) quickEntry(p *schema.Plan, v reflect.Value) bool {
 	if e.labels == nil {
 		return e.quickly(p, v)
 	}
@@ -41,7 +43,7 @@ func (e *encoder) quickEntry(p *plan, v reflect.Value) bool {
 		e.buf, e.nonZeros = e.buf[:start], nonZeros
 		return false
 	}
-	e.labels.size.distinct += int64(len(e.buf) - start)
+	e.labels.size.Distinct += int64(len(e.buf) - start)
 	return true
 }
 
@@ -57,11 +59,11 @@ func (e *encoder) MayFollow(target unsafe.Pointer) bool {
 
 // quickElement decodes the next value with package quick if it is a state or an element of one,
 // and reports whether it has done so. Package quick sees only the input that is in the buffer.
-func (d *decoder) quickElement(p *plan, v reflect.Value) bool {
-	if !d.rules.isState || d.isAtField() || d.gaps != nil {
+func (d *decoder) quickElement(p *schema.Plan, v reflect.Value) bool {
+	if !d.rules.isState || d.IsAtField() || d.gaps != nil {
 		return false
 	}
-	read := p.layout().DecodeElement(d.buf[d.next:], v, d)
-	d.next += read
+	read := quickLayoutOf(p).DecodeElement(d.Buf[d.Next:], v, d)
+	d.Next += read
 	return read > 0
 }

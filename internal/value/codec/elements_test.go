@@ -10,14 +10,17 @@ import (
 	"pgregory.net/rapid"
 
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/value/codec/alias"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // encodeState returns the bytes of a state that no command waits for.
 func encodeState(state any, takesQuickPath bool) ([]byte, error) {
 	p, v, _ := rootOf(state)
-	m := &Image{plan: p, origin: OriginNew, sharing: sharing{linked: linkedIn(p)}}
+	m := &Image{plan: p, origin: OriginNew, sharing: alias.Sharing{Linked: alias.LinkedIn(p)}}
 	if !takesQuickPath {
-		m.sharing.byFields = map[reflect.Type]bool{}
+		m.sharing.ByFields = map[reflect.Type]bool{}
 	}
 	defer m.Release()
 	if err := m.encodePieces(v, nil, (*encoder).unprotected); err != nil {
@@ -55,8 +58,8 @@ func compareEntryPaths(t *testing.T, value reflect.Value) (isTaken bool) {
 	t.Helper()
 	key := reflect.ValueOf(new(7)).Elem()
 	f := frozen{
-		plan: planOf(reflect.MapOf(key.Type(), value.Type())), mode: modeState,
-		depthMax: writtenDepthMax,
+		plan: schema.PlanOf(reflect.MapOf(key.Type(), value.Type())), mode: modeState,
+		depthMax: trail.WrittenDepthMax,
 	}
 	quick, probe := f.newEntryCodec("1"), f.newEntryCodec("1")
 	f.readBack.byFields = map[reflect.Type]bool{}
@@ -71,7 +74,7 @@ func compareEntryPaths(t *testing.T, value reflect.Value) (isTaken bool) {
 	if got.labels != nil && got.labels.size != want.labels.size {
 		t.Fatalf("got the size %v for the labels, want %v", got.labels.size, want.labels.size)
 	}
-	return probe.encoder.quickEntry(f.plan.elem, value)
+	return probe.encoder.quickEntry(f.plan.Elem, value)
 }
 
 func TestBothPathsAgreeOnRandomStates(t *testing.T) {
@@ -96,7 +99,7 @@ func TestBothPathsAgreeOnRandomStates(t *testing.T) {
 			if rounds++; compareEntryPaths(t, all.Elem().Slice(0, 3).Index(0)) {
 				taken++
 			}
-			compareEntryPaths(t, addressable(all.Elem().Slice(0, 3)))
+			compareEntryPaths(t, schema.Addressable(all.Elem().Slice(0, 3)))
 		}()
 	}
 	if taken < rounds/4 {
@@ -132,7 +135,7 @@ func TestBothPathsAgreeOnWhatAStateKeepsAndACommandDrops(t *testing.T) {
 func TestAnEntryWithSeveralPointersNeedsNoFirstPass(t *testing.T) {
 	entry := reflect.ValueOf(&[]*int{new(1), new(2), new(3)}).Elem()
 	key := reflect.ValueOf(new("key")).Elem()
-	f := frozen{plan: planOf(reflect.MapOf(key.Type(), entry.Type())), mode: modeState}
+	f := frozen{plan: schema.PlanOf(reflect.MapOf(key.Type(), entry.Type())), mode: modeState}
 	c := f.newEntryCodec("1")
 	must(t, c.encode(key, entry))
 	if got := len(c.encoder.labels.seen); got != 0 {

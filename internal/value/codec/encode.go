@@ -12,7 +12,12 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"example.com/raftactor/internal/value/codec/alias"
+	"example.com/raftactor/internal/value/codec/clone"
 	"example.com/raftactor/internal/value/codec/internal/literal"
+	"example.com/raftactor/internal/value/codec/internal/syntax"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A mode is the purpose of an encoding.
@@ -28,15 +33,12 @@ const (
 	// modeCommand is modeResult without extended forms. It also marks each field that looks like
 	// zero in JSON and is not, such as a pointer to 0: see zero.go.
 	modeCommand
-	// modeState loses nothing. It extends JSON where necessary: see signs.go.
+	// modeState loses nothing. It extends JSON where necessary: see package syntax.
 	modeState
 	// modeHash is for hashing, and is never decoded. It omits whatever may differ between two
 	// healthy members.
 	modeHash
 )
-
-// chunkBytes is the size of the pieces in which a stream is written and read.
-const chunkBytes = 64 << 10
 
 var (
 	errInvalidUTF8  = errors.New("the string is not valid UTF-8: use []byte")
@@ -46,7 +48,7 @@ var (
 
 // An encoder appends values to its buffer.
 type encoder struct {
-	trail
+	trail.Trail
 	mode mode
 	readBack
 	buf   []byte
@@ -57,16 +59,16 @@ type encoder struct {
 	flushBytes int
 	flushed    int64 // the number of bytes that sink has received
 	// postpone, if not nil, is called instead of encoding a collection that is not empty.
-	postpone func(*plan, Collection) error
-	linked   linked      // the collection types that bypass postpone
-	labels   *labels     // nil unless the encoder records shared pointers
-	kept     *keptWriter // nil unless the state has unknown fields; with it, buf is never flushed
+	postpone func(*schema.Plan, schema.Collection) error
+	linked   alias.Linked // the collection types that bypass postpone
+	labels   *labels      // nil unless the encoder records shared pointers
+	kept     *keptWriter  // nil unless the state has unknown fields; with it, buf is never flushed
 	slices   sliceLabels
 	// frozenCount counts the collections that are encoded separately.
 	frozenCount uint64
 
 	// copiedMaps is nil unless the encoder reads a copy of a state.
-	copiedMaps copiedMaps
+	copiedMaps clone.Maps
 	// followed lists the pointers and maps that package quick has met while recordsFollowed was
 	// true.
 	followed        []uintptr
@@ -78,7 +80,7 @@ type encoder struct {
 	// unmeasured is the top-level command or result, until it has been measured. Once the buffer is
 	// large, the encoder checks that the value does not repeat shared parts excessively, and clears
 	// this field.
-	unmeasured typedValue
+	unmeasured schema.Typed
 
 	nonZeros int // counts the values written so far that do not look like zero
 	// isInMap is true if encoding/json could not take the address of the current value, for example in
@@ -93,19 +95,13 @@ type encoder struct {
 	hasOwnBytes bool // a type's own method has written a part, maybe in a random order
 }
 
-// A typedValue is a value with its plan.
-type typedValue struct {
-	plan  *plan
-	value reflect.Value
-}
-
 var encoders = sync.Pool{New: func() any { return new(encoder) }}
 
 func newEncoder(m mode, root string) *encoder {
 	e := encoders.Get().(*encoder)
-	e.mode, e.flushBytes = m, chunkBytes
-	if e.start(root, stateDepthMax); m == modeCommand {
-		e.depthMax = commandDepthMax
+	e.mode, e.flushBytes = m, syntax.ChunkBytes
+	if e.Start(root, trail.StateDepthMax); m == modeCommand {
+		e.DepthMax = trail.CommandDepthMax
 	}
 	return e
 }
@@ -113,19 +109,19 @@ func newEncoder(m mode, root string) *encoder {
 // sibling returns a new encoder with the same mode and checks as e. It looks for no flaws.
 func (e *encoder) sibling() *encoder {
 	other := newEncoder(e.mode, "")
-	other.readBack, other.reach, other.depthMax = e.readBack, e.reach, e.depthMax
+	other.readBack, other.reach, other.DepthMax = e.readBack, e.reach, e.DepthMax
 	other.flaws = nil
 	return other
 }
 
 func (e *encoder) release() {
-	if cap(e.buf) > 4*chunkBytes || len(e.steps) > 0 {
+	if cap(e.buf) > 4*syntax.ChunkBytes || len(e.Steps) > 0 {
 		return
 	}
-	e.start("", 0)
-	steps, buf := e.steps, e.buf[:0]
+	e.Start("", 0)
+	steps, buf := e.Steps, e.buf[:0]
 	*e = encoder{} // much faster than a literal with fields
-	e.steps, e.buf = steps, buf
+	e.Steps, e.buf = steps, buf
 	encoders.Put(e)
 }
 
@@ -142,19 +138,19 @@ func (e *encoder) position() int64 { return e.flushed + int64(len(e.buf)) }
 
 func (e *encoder) write(s string) { e.buf = append(e.buf, s...) }
 
-// isExtended reports whether the encoder may use all extensions of JSON in signs.go.
+// isExtended reports whether the encoder may use all extensions of JSON.
 func (e *encoder) isExtended() bool { return e.mode >= modeState }
 
 // child encodes a value that is nested in the current one.
-func (e *encoder) child(s step, p *plan, v reflect.Value) error {
-	err := e.push(s)
-	if err == nil && p.isRecursive {
-		err = e.checkCycle(v)
+func (e *encoder) child(s trail.Step, p *schema.Plan, v reflect.Value) error {
+	err := e.Push(s)
+	if err == nil && p.IsRecursive {
+		err = e.CheckCycle(v)
 	}
 	switch {
 	case err != nil:
-	case e.isStackFull():
-		err = onNewStack(func() error { return e.element(p, v) })
+	case e.IsStackFull():
+		err = trail.OnNewStack(func() error { return e.element(p, v) })
 	default:
 		err = e.element(p, v)
 	}
@@ -162,30 +158,30 @@ func (e *encoder) child(s step, p *plan, v reflect.Value) error {
 	case err != nil:
 	case e.sink != nil && len(e.buf) >= e.flushBytes:
 		err = e.flush()
-	case whole.plan != nil && len(e.buf) >= measuredBytesMin:
-		e.unmeasured, err = typedValue{}, checkRepeats(whole.plan, whole.value)
+	case whole.Plan != nil && len(e.buf) >= trail.MeasuredBytesMin:
+		e.unmeasured, err = schema.Typed{}, checkRepeats(whole.Plan, whole.Value)
 	}
 	if err == nil {
 		err = e.limit.check(len(e.buf))
 	}
 	if err == nil {
-		e.pop()
+		e.Pop()
 	}
 	return err
 }
 
 // element encodes the value at the end of the current path. It handles values that several places
 // share.
-func (e *encoder) element(p *plan, v reflect.Value) (err error) {
+func (e *encoder) element(p *schema.Plan, v reflect.Value) (err error) {
 	switch {
 	case e.mode == modeHash:
 		return e.summarized(p, v)
-	case e.labels != nil && e.steps[len(e.steps)-1].index >= 0:
+	case e.labels != nil && e.Steps[len(e.Steps)-1].Index >= 0:
 		err = e.labelled(p, v)
 	default:
 		err = e.marked(p, v)
 	}
-	if err == nil && e.slices.numbers != nil && e.steps[len(e.steps)-1].index >= 0 {
+	if err == nil && e.slices.numbers != nil && e.Steps[len(e.Steps)-1].Index >= 0 {
 		e.labelSlice(p, v)
 	}
 	return err
@@ -193,42 +189,42 @@ func (e *encoder) element(p *plan, v reflect.Value) (err error) {
 
 // marked encodes the value at the end of the current path. If the value is a field whose JSON may
 // hide whether it is zero, marked adds white space that shows it: see zero.go.
-func (e *encoder) marked(p *plan, v reflect.Value) error {
-	if p.hidesZero() && e.marks() && e.isAtField() {
+func (e *encoder) marked(p *schema.Plan, v reflect.Value) error {
+	if hidesZero(p) && e.marks() && e.IsAtField() {
 		return e.markedValue(p, v)
 	}
 	return e.value(p, v)
 }
 
-func (e *encoder) value(p *plan, v reflect.Value) error {
+func (e *encoder) value(p *schema.Plan, v reflect.Value) error {
 	switch {
-	case p.form == formTime:
+	case p.Form == schema.FormTime:
 		return e.time(v)
-	case p.form == formRaw && e.isExtended():
+	case p.Form == schema.FormRaw && e.isExtended():
 		return e.raw(p, v)
-	case p.isOwn:
+	case p.IsOwn:
 		return e.own(p, v)
 	}
 	return e.structure(p, v)
 }
 
 // structure encodes a value according to its kind, ignoring its type's marshal methods.
-func (e *encoder) structure(p *plan, v reflect.Value) error {
-	if p.form == formCollection {
-		return e.collection(p, slotOf(v))
+func (e *encoder) structure(p *schema.Plan, v reflect.Value) error {
+	if p.Form == schema.FormCollection {
+		return e.collection(p, schema.SlotOf(v))
 	}
-	if p.kind != reflect.Pointer && !p.isBare && e.quickElement(p, v) {
+	if p.Kind != reflect.Pointer && !p.IsBare && e.quickElement(p, v) {
 		return nil
 	}
-	switch p.kind {
+	switch p.Kind {
 	case reflect.Struct:
-		if p.form == formMessage {
+		if p.Form == schema.FormMessage {
 			return e.message(p, v)
 		}
-		if e.byFields != nil && !p.isOwn && e.byFields[p.t] {
+		if e.byFields != nil && !p.IsOwn && e.byFields[p.Type] {
 			return e.rescue(p, v)
 		}
-		return e.object(p.fields, v)
+		return e.object(p.Fields, v)
 	case reflect.Array:
 		return e.array(p, v)
 	case reflect.Slice, reflect.Map, reflect.Pointer, reflect.Interface:
@@ -240,22 +236,22 @@ func (e *encoder) structure(p *plan, v reflect.Value) error {
 	return e.scalar(p, v)
 }
 
-func (e *encoder) scalar(p *plan, v reflect.Value) error {
+func (e *encoder) scalar(p *schema.Plan, v reflect.Value) error {
 	switch {
-	case p.form == formNumber:
+	case p.Form == schema.FormNumber:
 		return e.number(v.String())
-	case p.kind == reflect.String:
+	case p.Kind == reflect.String:
 		return e.string(v.String())
-	case p.kind == reflect.Bool:
+	case p.Kind == reflect.Bool:
 		e.buf = strconv.AppendBool(e.buf, v.Bool())
 	case v.CanInt():
 		e.buf = strconv.AppendInt(e.buf, v.Int(), 10)
 	case v.CanUint():
 		e.buf = strconv.AppendUint(e.buf, v.Uint(), 10)
 	case v.CanFloat():
-		return e.float(v.Float(), p.t.Bits())
+		return e.float(v.Float(), p.Type.Bits())
 	default:
-		return fmt.Errorf("JSON has no values of kind %v", p.kind)
+		return fmt.Errorf("JSON has no values of kind %v", p.Kind)
 	}
 	return nil
 }
@@ -265,7 +261,7 @@ func (e *encoder) string(s string) (err error) {
 	case utf8.ValidString(s):
 		e.buf, err = e.limit.appendString(e.buf, s)
 	case e.extends():
-		e.buf = literal.AppendBytes(append(e.buf, signScalar), []byte(s))
+		e.buf = literal.AppendBytes(append(e.buf, syntax.SignScalar), []byte(s))
 	default:
 		return errInvalidUTF8
 	}
@@ -277,7 +273,7 @@ func (e *encoder) float(f float64, bits int) error {
 	case !math.IsNaN(f) && !math.IsInf(f, 0):
 		e.buf = literal.AppendFloat(e.buf, f, bits)
 	case e.extends():
-		e.buf = literal.AppendString(append(e.buf, signScalar), fmt.Sprint(f))
+		e.buf = literal.AppendString(append(e.buf, syntax.SignScalar), fmt.Sprint(f))
 	default:
 		return fmt.Errorf("JSON has no number %v", f)
 	}
@@ -289,10 +285,10 @@ func (e *encoder) number(s string) error {
 	switch {
 	case literal.IsNumber(s) || s == "":
 		if e.write(cmp.Or(s, "0")); s == "" && e.mode == modeState {
-			e.note(noteExact, string(signScalar)+`""`)
+			e.note(syntax.NoteExact, string(syntax.SignScalar)+`""`)
 		}
 	case e.extends():
-		e.buf = literal.AppendBytes(append(e.buf, signScalar), []byte(s))
+		e.buf = literal.AppendBytes(append(e.buf, syntax.SignScalar), []byte(s))
 	default:
 		return fmt.Errorf("%.40q is not a number", s)
 	}
@@ -300,46 +296,46 @@ func (e *encoder) number(s string) error {
 }
 
 // reference encodes a value that may be nil.
-func (e *encoder) reference(p *plan, v reflect.Value) (err error) {
-	isContainer := p.kind == reflect.Slice || p.kind == reflect.Map
+func (e *encoder) reference(p *schema.Plan, v reflect.Value) (err error) {
+	isContainer := p.Kind == reflect.Slice || p.Kind == reflect.Map
 	if v.IsNil() && (e.mode != modeHash || !isContainer) {
 		e.write("null")
 		return nil
 	}
 	nonZeros, wasInMap := e.nonZeros, e.isInMap
-	e.isInMap = p.kind == reflect.Map || p.kind == reflect.Interface
+	e.isInMap = p.Kind == reflect.Map || p.Kind == reflect.Interface
 	switch {
-	case p.form == formBytes || p.form == formRaw:
+	case p.Form == schema.FormBytes || p.Form == schema.FormRaw:
 		e.buf, err = e.limit.appendBytes(e.buf, v.Bytes())
 		e.nonZeros += min(v.Len(), 1)
-	case p.kind == reflect.Slice:
+	case p.Kind == reflect.Slice:
 		err = e.array(p, v)
-	case p.kind == reflect.Map:
+	case p.Kind == reflect.Map:
 		err = e.goMap(p, v)
-	case p.kind == reflect.Pointer:
+	case p.Kind == reflect.Pointer:
 		err = e.pointer(p, v)
 	default:
-		err = e.child(step{index: -1}, planOf(v.Elem().Type()), addressable(v.Elem()))
+		err = e.child(trail.Step{Index: -1}, schema.PlanOf(v.Elem().Type()), schema.Addressable(v.Elem()))
 	}
 	// A program that lacks a field drops it if it looks like zero, unless it is marked. An empty slice
 	// or map needs the mark only in a command, where it may mean "remove all". In a state, dropping it
 	// loses nothing.
-	if e.isAtField() && (e.mode == modeCommand || !isContainer || !e.copiedMaps.isEmpty(v)) {
+	if e.IsAtField() && (e.mode == modeCommand || !isContainer || !e.copiedMaps.IsEmpty(v)) {
 		e.markIfZero(nonZeros)
 	}
 	e.isInMap = wasInMap
 	return err
 }
 
-func (e *encoder) pointer(p *plan, v reflect.Value) (err error) {
+func (e *encoder) pointer(p *schema.Plan, v reflect.Value) (err error) {
 	if e.kept != nil {
-		defer e.kept.follow(v, len(e.steps))()
+		defer e.kept.follow(v, len(e.Steps))()
 	}
 	start, flushed := len(e.buf), e.flushed
-	if p.elem.kind == reflect.Pointer && p.isRecursive { // guard against endless pointers to pointers
-		err = e.child(step{index: -1}, p.elem, v.Elem())
+	if p.Elem.Kind == reflect.Pointer && p.IsRecursive { // guard against endless pointers to pointers
+		err = e.child(trail.Step{Index: -1}, p.Elem, v.Elem())
 	} else {
-		err = e.value(p.elem, v.Elem())
+		err = e.value(p.Elem, v.Elem())
 	}
 	if err == nil && e.mode == modeCommand && e.buf[start] == 'n' {
 		return errPointerToNil
@@ -347,21 +343,21 @@ func (e *encoder) pointer(p *plan, v reflect.Value) (err error) {
 	if err != nil || e.mode != modeState || e.flushed != flushed {
 		return err
 	}
-	if target := e.buf[start:]; target[0] == signPointer || target[0] == 'n' {
+	if target := e.buf[start:]; target[0] == syntax.SignPointer || target[0] == 'n' {
 		e.buf = append(e.buf[:start+1], target...)
-		e.buf[start] = signPointer
+		e.buf[start] = syntax.SignPointer
 		e.nonZeros++
 	}
 	return nil
 }
 
-func (e *encoder) array(p *plan, v reflect.Value) error {
+func (e *encoder) array(p *schema.Plan, v reflect.Value) error {
 	e.write("[")
 	for i := range v.Len() {
 		if e.nonZeros++; i > 0 {
 			e.write(",")
 		}
-		if err := e.child(step{index: i}, p.elem, v.Index(i)); err != nil {
+		if err := e.child(trail.Step{Index: i}, p.Elem, v.Index(i)); err != nil {
 			return err
 		}
 	}
@@ -369,35 +365,35 @@ func (e *encoder) array(p *plan, v reflect.Value) error {
 	return nil
 }
 
-func (e *encoder) object(fields []field, v reflect.Value) error {
+func (e *encoder) object(fields []schema.Field, v reflect.Value) error {
 	separator, wasInMap, start := "{", e.isInMap, len(e.buf)
 	var embedded []byte
 	for i := range fields {
 		f := &fields[i]
-		value := find(v, f.index)
+		value := schema.Find(v, f.Index)
 		if !value.IsValid() || e.omits(f, value) {
 			continue
 		}
 		e.write(separator)
-		if e.write(f.quoted); f.hasTwin && e.marks() {
-			e.write(exactMark)
+		if e.write(f.Quoted); f.HasTwin && e.marks() {
+			e.write(schema.ExactMark)
 		}
 		e.buf = append(e.buf, ':')
-		separator, e.isInMap = ",", wasInMap && !f.isIndirect
+		separator, e.isInMap = ",", wasInMap && !f.IsIndirect
 		encode := e.child
-		if f.isQuoted && e.mode != modeHash {
+		if f.IsQuoted && e.mode != modeHash {
 			encode = e.quoted
 		}
 		valueStart := len(e.buf)
-		if err := encode(step{name: f.goName}, f.plan, value); err != nil {
+		if err := encode(trail.Step{Name: f.GoName}, f.Plan, value); err != nil {
 			return err
 		}
-		if e.kept != nil && len(f.index) > 1 {
-			embedded = append(append(embedded, f.quoted...), e.buf[valueStart:]...)
+		if e.kept != nil && len(f.Index) > 1 {
+			embedded = append(append(embedded, f.Quoted...), e.buf[valueStart:]...)
 		}
 	}
 	if e.kept != nil {
-		if text := e.kept.textOf(v.Type(), e.steps, e.buf[start:], embedded); text != nil {
+		if text := e.kept.textOf(v.Type(), e.Steps, e.buf[start:], embedded); text != nil {
 			e.write(separator)
 			e.buf, separator = append(e.buf, text[len(","):]...), ","
 			e.nonZeros++
@@ -413,30 +409,30 @@ func (e *encoder) object(fields []field, v reflect.Value) error {
 
 // omits reports whether a field is omitted. In a state, a field is omitted only if decoding would
 // restore it exactly.
-func (e *encoder) omits(f *field, v reflect.Value) bool {
+func (e *encoder) omits(f *schema.Field, v reflect.Value) bool {
 	switch {
 	case !e.isExtended():
-		return f.isOmitted(v) && !e.keepsPointer(f.plan, v) ||
-			e.omitsTwins && f.hasTwin && v.IsZero()
-	case e.mode == modeHash || f.isIndirect || f.plan.form == formCollection:
+		return f.IsOmitted(v) && !e.keepsPointer(f.Plan, v) ||
+			e.omitsTwins && f.HasTwin && v.IsZero()
+	case e.mode == modeHash || f.IsIndirect || f.Plan.Form == schema.FormCollection:
 		return false
-	case f.plan.form == formRaw: // a nil RawMessage would come back as the text "null"
+	case f.Plan.Form == schema.FormRaw: // a nil RawMessage would come back as the text "null"
 		return v.IsNil()
 	// A zero struct may carry unknown fields. And a field that is missing next to an unknown one would
 	// look like a rename.
 	case e.kept != nil:
 		return false
 	}
-	return f.isOmitted(v) && v.IsZero() && !(v.CanFloat() && math.Signbit(v.Float()))
+	return f.IsOmitted(v) && v.IsZero() && !(v.CanFloat() && math.Signbit(v.Float()))
 }
 
 // quoted encodes a field with the tag option "string".
-func (e *encoder) quoted(s step, p *plan, v reflect.Value) error {
+func (e *encoder) quoted(s trail.Step, p *schema.Plan, v reflect.Value) error {
 	start, sink, nonZeros := len(e.buf), e.sink, e.nonZeros
 	e.sink = nil
 	err := e.child(s, p, v)
-	if e.sink = sink; p.kind == reflect.Pointer {
-		p = p.elem
+	if e.sink = sink; p.Kind == reflect.Pointer {
+		p = p.Elem
 	}
 	if err != nil || e.callsMarshaler(p) {
 		return err

@@ -3,6 +3,8 @@ package codec
 import (
 	"errors"
 	"testing"
+
+	"example.com/raftactor/internal/value/codec/alias"
 )
 
 func TestACopyFindsEachPointerToAFieldOrAnElement(t *testing.T) {
@@ -22,11 +24,11 @@ func TestACopyFindsEachPointerToAFieldOrAnElement(t *testing.T) {
 		"a separate value":   {func(s *state) { s.Limit = new(1) }, nil},
 		"overlapping slices": {func(s *state) { s.Limit, s.Again = new(1), s.List[1:] }, nil},
 		"beyond the length":  {func(s *state) { s.Limit, s.List = &s.List[2], s.List[:2] }, nil},
-		"the state's field":  {func(s *state) { s.Limit = &s.Own }, errInnerPointer},
-		"a first field":      {func(s *state) { s.Limit = &s.Record.First }, errInnerPointer},
-		"a last field":       {func(s *state) { s.Limit = &s.Record.Last }, errInnerPointer},
-		"a last element":     {func(s *state) { s.Limit = &s.List[2] }, errInnerPointer},
-		"within a map":       {func(s *state) { s.Record = &s.Records["a"][0] }, errInnerPointer},
+		"the state's field":  {func(s *state) { s.Limit = &s.Own }, alias.ErrInnerPointer},
+		"a first field":      {func(s *state) { s.Limit = &s.Record.First }, alias.ErrInnerPointer},
+		"a last field":       {func(s *state) { s.Limit = &s.Record.Last }, alias.ErrInnerPointer},
+		"a last element":     {func(s *state) { s.Limit = &s.List[2] }, alias.ErrInnerPointer},
+		"within a map":       {func(s *state) { s.Record = &s.Records["a"][0] }, alias.ErrInnerPointer},
 	} {
 		s := &state{
 			Record: new(record), List: []int{1, 2, 3}, Records: map[string][]record{"a": {{}}},
@@ -49,7 +51,7 @@ func TestACaptureFindsAPointerIntoTheEntryOfACollection(t *testing.T) {
 		Rows  table[int, []int]
 	}{&list[0], tableOf(map[int][]int{1: list})}
 	_, err := plainSettings.Capture(state, OriginNew, attachNothing)
-	if !errors.Is(err, errInnerPointer) {
-		t.Errorf("got %v, want %v", err, errInnerPointer)
+	if !errors.Is(err, alias.ErrInnerPointer) {
+		t.Errorf("got %v, want %v", err, alias.ErrInnerPointer)
 	}
 }

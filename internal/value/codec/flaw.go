@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"sync/atomic"
 	"time"
+
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A flaw is a loss that release 0.12 did not notice, so stored states may have it. Refusing such a
@@ -17,16 +19,6 @@ import (
 // strictMark ends a snapshot whose member refuses flaws, so that the member still knows after a
 // restore that its state is new. Release 0.12 skips the mark, and never writes it.
 const strictMark = ' '
-
-// TypeFlaw is [CheckDefault] for the flaws of a type that passes that check: the losses in the
-// program's types within the containers of other modules.
-func TypeFlaw(t reflect.Type, role string) error {
-	if planOf(t).asMessage() != nil {
-		return nil
-	}
-	finder := lossFinder{isState: role == "state", seen: map[reflect.Type]bool{}, findsFlaws: true}
-	return finder.find(t, t.String()).error(t, role)
-}
 
 // Flaw returns a flaw of the state's type or of its value, or nil. The result is complete once
 // WriteTo has succeeded.
@@ -49,22 +41,22 @@ var errZonedKey = errors.New("a restored map would not find its keys, because Go
 	"zones of times by their addresses: call UTC on the time, or use a string or a number as the key")
 
 // inspectKey records a flaw if the zone of a time keeps a restored key from being equal to key.
-func (e *encoder) inspectKey(p *plan, key reflect.Value, text keyText) {
-	if !p.hasTimes || !e.flaws.isSearching() {
+func (e *encoder) inspectKey(p *schema.Plan, key reflect.Value, text keyText) {
+	if !p.HasTimes || !e.flaws.isSearching() {
 		return
 	}
 	hasOwnZone := false
 	eachTime(key, func(t time.Time) { hasOwnZone = hasOwnZone || !keepsZoneAddress(t) })
 	// The methods of a key may restore the program's own zone.
-	if hasOwnZone && (p.form == formTime || !restoresKey(p, key, text)) {
-		e.flaws.add(fmt.Errorf("%s: %w", e.path(), errZonedKey))
+	if hasOwnZone && (p.Form == schema.FormTime || !restoresKey(p, key, text)) {
+		e.flaws.add(fmt.Errorf("%s: %w", e.Path(), errZonedKey))
 	}
 }
 
 func eachTime(v reflect.Value, visit func(time.Time)) {
-	walk(v, func(v reflect.Value) bool {
+	schema.Walk(v, func(v reflect.Value) bool {
 		if v.Type() == reflect.TypeFor[time.Time]() {
-			visit(*pointerTo[time.Time](v))
+			visit(*schema.PointerTo[time.Time](v))
 		}
 		return false
 	})
@@ -79,10 +71,10 @@ func keepsZoneAddress(t time.Time) bool {
 }
 
 // restoresKey reports whether Go takes the decoded text for key.
-func restoresKey(p *plan, key reflect.Value, text keyText) bool {
+func restoresKey(p *schema.Plan, key reflect.Value, text keyText) bool {
 	d := newDecoder([]byte(text.text), "", stateRules)
 	defer d.release()
-	again := reflect.New(p.t).Elem()
+	again := reflect.New(p.Type).Elem()
 	if text.isExtended {
 		return d.key(p, again) == nil && again.Equal(key)
 	}

@@ -11,12 +11,14 @@ import (
 
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/value/codec/internal/foreign"
+	"example.com/raftactor/internal/value/codec/schema"
+	"example.com/raftactor/internal/value/codec/show"
 )
 
 func init() {
-	modules := maps.Clone(editableModules())
+	modules := maps.Clone(schema.EditableModules())
 	modules[reflect.TypeFor[foreign.Stack[int]]().PkgPath()] = false
-	editableModules = func() map[string]bool { return modules }
+	schema.EditableModules = func() map[string]bool { return modules }
 }
 
 // flawOf returns the flaw of a state, whose snapshot must succeed.
@@ -129,12 +131,12 @@ func TestALossInTheTypesWithinAContainerIsAFlaw(t *testing.T) {
 		"stock":                           reflect.TypeFor[foreign.Stack[foreign.Stack[stocked]]](),
 		"codec.embedding":                 reflect.TypeFor[embedding](),
 	} {
-		must(t, Check(typ, "state"))
-		wantError(t, TypeFlaw(typ, "state"), want)
+		must(t, schema.Check(typ, "state"))
+		wantError(t, schema.TypeFlaw(typ, "state"), want)
 	}
 	for _, typ := range typesOf(foreign.Stack[any]{}, foreign.Ordered[zonedDay, *article]{},
 		foreign.ID[stocked]{}, foreign.Stack[amount]{}) {
-		must(t, TypeFlaw(typ, "state"))
+		must(t, schema.TypeFlaw(typ, "state"))
 	}
 }
 
@@ -189,7 +191,7 @@ func TestASnapshotRecordsWhetherItsFlawsAreRefused(t *testing.T) {
 		for _, want := range []bool{false, true} {
 			data, err := write(Settings{IsStrict: want}, state, OriginNew)
 			must(t, err)
-			must(t, Show(io.Discard, bytes.NewReader(data.Bytes())))
+			must(t, show.State(io.Discard, bytes.NewReader(data.Bytes())))
 			got := false
 			s := Settings{OnStrict: func() { got = true }}
 			must(t, ignoring(s.Decode(bytes.NewReader(data.Bytes()), zeroLike(state), false)))

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A queue stores the elements of a list as a []T.
@@ -65,7 +67,7 @@ func newSaved() *saved {
 
 func (s *saved) MarshalJSON() ([]byte, error) {
 	source, _ := s.source.MarshalBinary()
-	sum, _ := s.hash.(binaryValue).MarshalBinary()
+	sum, _ := s.hash.(schema.BinaryValue).MarshalBinary()
 	return json.Marshal([2][]byte{source, sum})
 }
 
@@ -74,7 +76,7 @@ func (s *saved) UnmarshalJSON(data []byte) error {
 	*s = *newSaved()
 	_ = json.Unmarshal(data, &parts)
 	_ = s.source.UnmarshalBinary(parts[0])
-	return s.hash.(binaryValue).UnmarshalBinary(parts[1])
+	return s.hash.(schema.BinaryValue).UnmarshalBinary(parts[1])
 }
 
 // These types have the fields of another module, and methods of the program.
@@ -206,7 +208,7 @@ func (n *nullTime) UnmarshalJSON(data []byte) error {
 }
 
 func TestAForeignNullMayHaveLeftoverFields(t *testing.T) {
-	planOf(reflect.TypeFor[nullTime]()).anatomy().isForeign = true
+	schema.PlanOf(reflect.TypeFor[nullTime]()).Anatomy().IsForeign = true
 	_, err := marshalCommand(&nullTime{time.Unix(5, 0), false})
 	must(t, err)
 	_, err = marshalCommand(&nullTime{time.Unix(5, 0), true})

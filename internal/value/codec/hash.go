@@ -2,22 +2,14 @@ package codec
 
 import (
 	"errors"
-	"hash/crc32"
 	"reflect"
+
+	"example.com/raftactor/internal/value/codec/alias"
+	"example.com/raftactor/internal/value/codec/clone"
+	"example.com/raftactor/internal/value/codec/internal/digest"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
-
-// A digest is two checksums with different polynomials. Processors have instructions for both.
-type digest struct{ ieee, castagnoli uint32 }
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-func (d *digest) Write(data []byte) (int, error) {
-	d.ieee = crc32.Update(d.ieee, crc32.IEEETable, data)
-	d.castagnoli = crc32.Update(d.castagnoli, castagnoli, data)
-	return len(data), nil
-}
-
-func (d *digest) sum() uint64 { return uint64(d.ieee)<<32 | uint64(d.castagnoli) }
 
 // Hash starts hashing a state, which must not change during the call. Like [Settings.Capture], it
 // leaves as much of the work as possible to sum. Call sum exactly once, on any goroutine. found is
@@ -25,12 +17,12 @@ func (d *digest) sum() uint64 { return uint64(d.ieee)<<32 | uint64(d.castagnoli)
 //
 // The hash is the same in all processes of one program. It ignores the zones of times, whether an
 // empty map or slice is nil, and whether a pointer is shared.
-func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
+func Hash(state any, found func(schema.Collection)) (sum func() (uint64, error)) {
 	p, v, err := rootOf(state)
 	if err != nil {
 		return func() (uint64, error) { return 0, err }
 	}
-	pinned, ok := canFreeze(p, v, found)
+	pinned, ok := alias.CanFreeze(p, v, found, restore)
 	if !ok {
 		// Hash everything before a command can take an entry. Even a brief view would do harm
 		// during a snapshot: writers would again get clones of the entries that they have shared
@@ -38,22 +30,28 @@ func Hash(state any, found func(Collection)) (sum func() (uint64, error)) {
 		hash, err := hashAtOnce(p, v, nil, found)
 		return func() (uint64, error) { return hash, err }
 	}
-	shared := sharing{linked: linkedIn(p), pinned: pinned}
+	shared := alias.Sharing{Linked: alias.LinkedIn(p), Pinned: pinned}
 	if copied := copyState(p, v, shared, found, nil); copied != nil {
 		return func() (uint64, error) {
-			defer copied.views.call()
-			return hashAtOnce(p, copied.value, copied.maps, nil)
+			defer copied.Views.Call()
+			return hashAtOnce(p, copied.Value, copied.Maps, nil)
 		}
 	}
-	return startHash(p, v, nil, func(e *encoder, p *plan, c Collection) (*frozen, error) {
+	return startHash(p, v, nil, func(
+		e *encoder, p *schema.Plan, c schema.Collection,
+	) (*frozen, error) {
 		f := e.freeze(p, c, "", found)
 		return f, f.pin(c, pinned[c], f.encodeAlone)
 	})
 }
 
 // hashAtOnce hashes a state whose collections do not change during the call.
-func hashAtOnce(p *plan, v reflect.Value, maps copiedMaps, found func(Collection)) (uint64, error) {
-	return startHash(p, v, maps, func(e *encoder, p *plan, c Collection) (*frozen, error) {
+func hashAtOnce(
+	p *schema.Plan, v reflect.Value, maps clone.Maps, found func(schema.Collection),
+) (uint64, error) {
+	return startHash(p, v, maps, func(
+		e *encoder, p *schema.Plan, c schema.Collection,
+	) (*frozen, error) {
 		if found != nil {
 			found(c)
 		}
@@ -62,15 +60,15 @@ func hashAtOnce(p *plan, v reflect.Value, maps copiedMaps, found func(Collection
 }
 
 func startHash(
-	p *plan, v reflect.Value, maps copiedMaps,
-	freeze func(*encoder, *plan, Collection) (*frozen, error),
+	p *schema.Plan, v reflect.Value, maps clone.Maps,
+	freeze func(*encoder, *schema.Plan, schema.Collection) (*frozen, error),
 ) (sum func() (uint64, error)) {
 	var all []*frozen
-	isFrozen := map[Collection]bool{}
-	d, e := new(digest), newEncoder(modeHash, p.t.String())
+	isFrozen := map[schema.Collection]bool{}
+	d, e := new(digest.Digest), newEncoder(modeHash, p.Type.String())
 	defer e.release()
-	e.linked, e.depthMax, e.copiedMaps = linkedIn(p).inHash(), writtenDepthMax, maps
-	e.postpone = func(p *plan, c Collection) error {
+	e.linked, e.DepthMax, e.copiedMaps = alias.LinkedIn(p).InHash(), trail.WrittenDepthMax, maps
+	e.postpone = func(p *schema.Plan, c schema.Collection) error {
 		if e.write("{...}"); isFrozen[c] {
 			return nil
 		}
@@ -78,7 +76,7 @@ func startHash(
 		isFrozen[c], all = true, append(all, f)
 		return err
 	}
-	err := e.wrap("encoding", errors.Join(e.whole(p, v), e.flushTo(d)))
+	err := e.Wrap("encoding", errors.Join(e.whole(p, v), e.flushTo(d)))
 	return func() (uint64, error) {
 		for _, f := range all {
 			if err == nil {
@@ -86,6 +84,6 @@ func startHash(
 			}
 			f.release()
 		}
-		return d.sum(), err
+		return d.Sum(), err
 	}
 }

@@ -25,6 +25,10 @@ import (
 
 	"example.com/raftactor/internal/harness/alloctest"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/value/codec/clone"
+	"example.com/raftactor/internal/value/codec/internal/syntax"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A failer is a *testing.T or a *rapid.T.
@@ -66,7 +70,7 @@ func snapshot(t failer, state any) []byte {
 // readable writes the notes in a snapshot as <text>, and leaves out the marks of fields.
 func readable(data []byte) string {
 	data = regexp.MustCompile("\n\r[\r\n][ \t]+\n").ReplaceAllFunc(data, func(n []byte) []byte {
-		text, _ := newDecoder(n, "", stateRules).note(note(n[:len(noteExact)]))
+		text, _ := newDecoder(n, "", stateRules).note(syntax.Note(n[:len(syntax.NoteExact)]))
 		return []byte("<" + string(text) + ">")
 	})
 	return strings.NewReplacer("\t", "", "\r", "").Replace(string(data))
@@ -235,9 +239,9 @@ func TestMessagesSurvive(t *testing.T) {
 	}
 	check(restored(t, blanks()).(*structpb.Struct))
 	check(*restored(t, new(blanks())).(**structpb.Struct))
-	check(Clone(blanks()))
+	check(clone.Of(blanks()))
 	inTable := new(tableOf(map[int]*structpb.Struct{1: blanks()}))
-	check(restored(t, inTable).(*table[int, *structpb.Struct]).held.all[0].value)
+	check(restored(t, inTable).(*table[int, *structpb.Struct]).stored().all[0].value)
 	restored(t, new(tableOf(map[int]*wrapperspb.Int32Value{1: wrapperspb.Int32(7), 2: {}, 3: nil})))
 
 	var none *structpb.Struct
@@ -305,7 +309,7 @@ func TestTablesAndMapsReadEachOthersLabels(t *testing.T) {
 	tables := [2]table[int, queue]{
 		tableOf(map[int]queue{1: queueOf(1), 2: queueOf(2)}), tableOf(map[int]queue{1: queueOf(3)}),
 	}
-	got := restored(t, &tables).(*[2]table[int, queue])[0].held.all[1].value
+	got := restored(t, &tables).(*[2]table[int, queue])[0].stored().all[1].value
 	var maps [2]map[int]queue
 	must(t, decode(bytes.NewReader(snapshot(t, &tables)), &maps, false))
 	want := [2]map[int]queue{{1: queueOf(1), 2: queueOf(2)}, {1: queueOf(3)}}
@@ -316,7 +320,7 @@ func TestTablesAndMapsReadEachOthersLabels(t *testing.T) {
 
 	var owner table[int, queue]
 	must(t, decode(bytes.NewReader(snapshot(t, &map[int]queue{1: got, 2: got})), &owner, false))
-	if all := owner.held.all; all[0].value.Head != all[1].value.Head {
+	if all := owner.stored().all; all[0].value.Head != all[1].value.Head {
 		t.Error("two entries no longer share a pointer")
 	}
 }
@@ -324,11 +328,11 @@ func TestTablesAndMapsReadEachOthersLabels(t *testing.T) {
 func TestLinkedTablesShareAcrossEntries(t *testing.T) {
 	list := listOf(2)
 	s := tableOf(map[int]*link{1: list, 2: list.Next})
-	m, err := capture(&s, func(Collection) { t.Error("the table was frozen") })
+	m, err := capture(&s, func(schema.Collection) { t.Error("the table was frozen") })
 	must(t, err)
 	m.Release()
-	for _, got := range []table[int, *link]{*restored(t, &s).(*table[int, *link]), Clone(s)} {
-		if all := got.held.all; all[0].value.Next != all[1].value || all[0].value == list {
+	for _, got := range []table[int, *link]{*restored(t, &s).(*table[int, *link]), clone.Of(s)} {
+		if all := got.stored().all; all[0].value.Next != all[1].value || all[0].value == list {
 			t.Errorf("got %v", all)
 		}
 	}
@@ -348,8 +352,8 @@ func TestALocalTimeIsPlainJSON(t *testing.T) {
 func TestDeepValuesNeedNoDeepStack(t *testing.T) {
 	sampletest.SkipUnlessAll(t)
 	defer debug.SetMaxStack(debug.SetMaxStack(16 << 20))
-	list := listOf(writtenDepthMax)
-	if path := Diff(restored(t, list), Clone(list)); path != "" {
+	list := listOf(trail.WrittenDepthMax)
+	if path := Diff(restored(t, list), clone.Of(list)); path != "" {
 		t.Errorf("the clone differs at %s", path)
 	}
 	var self *chain
@@ -392,7 +396,7 @@ func TestCyclesAreErrors(t *testing.T) {
 		_, errCommand := marshalCommand(state)
 		_, errResult := Default{}.Marshal(state)
 		for _, err := range []error{errState, errHash, errCommand, errResult} {
-			if !errors.Is(err, errCycle) {
+			if !errors.Is(err, trail.ErrCycle) {
 				t.Errorf("%s: got %v", name, err)
 			}
 		}
@@ -462,8 +466,8 @@ func TestTablesStandAnywhere(t *testing.T) {
 	if want = strings.ReplaceAll(want, "@", entries); string(plain) != want {
 		t.Errorf("got %s, want %s", plain, want)
 	}
-	clone := Clone(s)
-	clone.InTable.held.all[0].value.set(9, "changed")
+	clone := clone.Of(s)
+	clone.InTable.stored().all[0].value.set(9, "changed")
 	if got, want := Diff(&s, &clone), "codec.state.InTable[0.5][9]"; got != want {
 		t.Errorf("got the difference %q, want %q", got, want)
 	}
@@ -489,7 +493,7 @@ func TestImageKeepsItsMoment(t *testing.T) {
 		readers.Go(func() {
 			var got []byte
 			_, err := m.WriteTo(writerFunc(func(data []byte) error {
-				if got = append(got, data...); len(data) > 2*chunkBytes {
+				if got = append(got, data...); len(data) > 2*syntax.ChunkBytes {
 					return errors.New("a large piece")
 				}
 				return nil
@@ -505,8 +509,8 @@ func TestImageKeepsItsMoment(t *testing.T) {
 		t.Error("a failed write is no error")
 	}
 	m.Release()
-	if got, err := sum(); got != wantSum || err != nil || s.Table.held.frozen.Load() != 0 {
-		t.Errorf("got %x, %v and %d frozen, want %x", got, err, s.Table.held.frozen.Load(), wantSum)
+	if got, err := sum(); got != wantSum || err != nil || s.Table.stored().frozen.Load() != 0 {
+		t.Errorf("got %x, %v and %d frozen, want %x", got, err, s.Table.stored().frozen.Load(), wantSum)
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"pgregory.net/rapid"
 
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A maybe has only the methods of encoding/json/v2, and no exported field.
@@ -146,7 +147,7 @@ func TestNewMethodsKeepWhatFieldsWouldLose(t *testing.T) {
 		`{"Net":1,"Gross":2,"Tip":3,"price_€":4}`: &bill{totals{1, 2}, openMoney{3}, 4},
 	} {
 		for _, role := range []string{"state", "command", "result"} {
-			must(t, Check(reflect.TypeOf(value).Elem(), role))
+			must(t, schema.Check(reflect.TypeOf(value).Elem(), role))
 			if got := Warnings(reflect.TypeOf(value).Elem(), role); got != nil {
 				t.Errorf("%T: got %q, want no warning", value, got)
 			}
@@ -198,7 +199,8 @@ func TestAStructThatWouldLoseAnEmbeddedTypeWithNewMethodsIsRejected(t *testing.T
 		otherSeats
 	}
 	wantError(t, checkType[further]("result"), "inherits the encoding", "give that field a name")
-	wantError(t, checkType[ambiguous]("result"), "give that field a name")
+	wantError(t, schema.Check(reflect.TypeOf(ambiguous{otherSeats: otherSeats{1}}), "result"),
+		"give that field a name")
 }
 
 // ordinaryTypes are the leaves of TestRandomValuesArriveUnchanged.
@@ -245,7 +247,7 @@ func TestRandomValuesArriveUnchanged(t *testing.T) {
 	commands := 0
 	for round := range sampletest.Rounds(t, 3000) {
 		value := values.Example(round)
-		if Check(reflect.TypeOf(value).Elem(), "state") != nil {
+		if schema.Check(reflect.TypeOf(value).Elem(), "state") != nil {
 			t.Fatalf("round %d: %T is rejected", round, value)
 		}
 		arrivals := map[string]any{"state": restored(t, value), "result": asResult(t, value)}
@@ -267,10 +269,10 @@ func TestRandomValuesArriveUnchanged(t *testing.T) {
 	}
 }
 
-// leavesOf lists the parts of a value that TestRandomValuesArriveUnchanged is about, unless they are
-// zero. It does not use the comparisons of the codec.
+// leavesOf lists the parts of a value that TestRandomValuesArriveUnchanged is about, unless they
+// are zero. It does not use the comparisons of the codec.
 func leavesOf(pointer any) (leaves []string) {
-	walk(reflect.ValueOf(pointer).Elem(), func(v reflect.Value) bool {
+	schema.Walk(reflect.ValueOf(pointer).Elem(), func(v reflect.Value) bool {
 		switch x := v.Interface().(type) {
 		case time.Time:
 			if !x.IsZero() {

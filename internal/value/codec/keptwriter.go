@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strings"
 	"unsafe"
+
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A shape records what one encoding has found out about the structs of a state. The next encoding
@@ -113,7 +116,7 @@ func (w *keptWriter) follow(pointer reflect.Value, depth int) (leave func()) {
 // textOf records the struct that steps lead to, and returns the text of its unknown fields, or nil.
 // known is the encoding of its known fields, and embedded is the part of known that comes from
 // embedded structs.
-func (w *keptWriter) textOf(t reflect.Type, steps []step, known, embedded []byte) []byte {
+func (w *keptWriter) textOf(t reflect.Type, steps []trail.Step, known, embedded []byte) []byte {
 	own := steps[w.depth:]
 	toUnit := stepsToUnit(own)
 	if len(own) == 0 {
@@ -132,7 +135,7 @@ func (w *keptWriter) textOf(t reflect.Type, steps []step, known, embedded []byte
 	}
 	now := home{w.pointer, exactPath(own), t}
 	w.units[now] = unit{w.pointer, exactPath(toUnit)}
-	if slices.ContainsFunc(own, func(s step) bool { return s.name == "" && !s.key.IsValid() }) {
+	if slices.ContainsFunc(own, func(s trail.Step) bool { return s.Name == "" && !s.Key.IsValid() }) {
 		p := place{contentHash: hashContent(known)}
 		record(p, places[p]+1)
 		return nil
@@ -153,9 +156,9 @@ func (w *keptWriter) textOf(t reflect.Type, steps []step, known, embedded []byte
 
 // stepsToUnit takes the steps from a pointer to a struct, and returns the prefix that leads to the
 // struct's unit.
-func stepsToUnit(steps []step) []step {
+func stepsToUnit(steps []trail.Step) []trail.Step {
 	for i := 1; i < len(steps); i++ {
-		if steps[i].name != "" {
+		if steps[i].Name != "" {
 			return steps[:i]
 		}
 	}
@@ -199,17 +202,17 @@ func (w *keptWriter) mayBeReplaced(h home) bool {
 // hides reports whether a state can contain a struct of type t where a keptWriter does not see it:
 // in a collection, or in a type with its own encoding.
 func hides(state, t reflect.Type) bool {
-	return reaches(state, func(part reflect.Type) bool {
-		return (isCollection(part) || planOf(part).isOwn) && Contains(part, t)
+	return schema.Reaches(state, func(part reflect.Type) bool {
+		return (schema.IsCollection(part) || schema.PlanOf(part).IsOwn) && schema.Contains(part, t)
 	})
 }
 
 // exactPath formats a path like join, but does not call the String method of keys, which may return
 // the same text for different keys.
-func exactPath(steps []step) string {
+func exactPath(steps []trail.Step) string {
 	var path strings.Builder
 	for _, s := range steps {
-		fmt.Fprintf(&path, "/%s%d%#v", s.name, s.index, s.key)
+		fmt.Fprintf(&path, "/%s%d%#v", s.Name, s.Index, s.Key)
 	}
 	return path.String()
 }

@@ -7,6 +7,7 @@ import (
 
 	"example.com/raftactor/internal/value/codec/internal/literal"
 	"example.com/raftactor/internal/value/codec/internal/quick"
+	"example.com/raftactor/internal/value/codec/internal/syntax"
 )
 
 // ErrTooLarge reports that the encoding of a command would exceed its limit.
@@ -35,7 +36,7 @@ func (l sizeLimit) check(bytes int) error {
 
 // measures reports whether a text of this size is long enough that its encoded size should be
 // checked before it is written.
-func (l sizeLimit) measures(bytes int) bool { return l != noLimit && bytes > chunkBytes }
+func (l sizeLimit) measures(bytes int) bool { return l != noLimit && bytes > syntax.ChunkBytes }
 
 func (l sizeLimit) appendString(b []byte, s string) ([]byte, error) {
 	if l.measures(len(s)) {

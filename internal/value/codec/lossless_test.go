@@ -10,6 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 func TestOnlyPlainTypesAreLossless(t *testing.T) {
@@ -49,7 +51,7 @@ func TestOnlyPlainTypesAreLossless(t *testing.T) {
 			At Point `json:",omitzero"`
 		}{}, false},
 	} {
-		if got := planOf(reflect.TypeOf(c.collection)).hasLosslessEntries(); got != c.want {
+		if got := hasLosslessEntries(schema.PlanOf(reflect.TypeOf(c.collection))); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
@@ -65,12 +67,12 @@ func TestLosslessEntriesPassTheCheckThatTheySkip(t *testing.T) {
 	checked := 0
 	for round := range sampletest.Rounds(t, 20000) {
 		e := entries.Example(round)
-		p := planOf(reflect.MapOf(e.key.Type(), e.value.Type()))
-		if !p.hasLosslessEntries() {
+		p := schema.PlanOf(reflect.MapOf(e.key.Type(), e.value.Type()))
+		if !hasLosslessEntries(p) {
 			continue
 		}
 		checked++
-		c := (&frozen{plan: p, mode: modeState, depthMax: writtenDepthMax}).newEntryCodec("")
+		c := (&frozen{plan: p, mode: modeState, depthMax: trail.WrittenDepthMax}).newEntryCodec("")
 		must(t, c.encode(e.key, e.value))
 		if err := c.check(e.key, e.value); err != nil {
 			t.Fatalf("round %d: %#v: %#v: %v", round, e.key, e.value, err)

@@ -3,25 +3,9 @@ package codec
 import (
 	"cmp"
 	"encoding/binary"
-	"reflect"
 	"slices"
 	"strings"
 )
-
-// mapEntries contains shallow copies of the keys and the values of a Go map, in two slices. Unlike
-// the entries of the map itself, they are addressable, and can be visited in any order.
-type mapEntries struct{ keys, values reflect.Value }
-
-func entriesOf(m reflect.Value) *mapEntries {
-	t, count := m.Type(), m.Len()
-	keys := reflect.MakeSlice(reflect.SliceOf(t.Key()), count, count)
-	values := reflect.MakeSlice(reflect.SliceOf(t.Elem()), count, count)
-	for i, iter := 0, m.MapRange(); iter.Next(); i++ {
-		keys.Index(i).SetIterKey(iter)
-		values.Index(i).SetIterValue(iter)
-	}
-	return &mapEntries{keys, values}
-}
 
 // A sortKey stands for the text of a key while a map is sorted.
 type sortKey struct {

@@ -8,7 +8,9 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"example.com/raftactor/internal/value/codec/clone"
 	"example.com/raftactor/internal/value/codec/internal/carts"
+	"example.com/raftactor/internal/value/codec/internal/trail"
 )
 
 // A cart is a pointer to the message of any API.
@@ -67,9 +69,9 @@ func testMessages[T any, P cart[T]](t *testing.T) {
 	c := blankCart[T, P]()
 	wantBlanks(t, "a whole state", restored(t, c).(P))
 	wantBlanks(t, "a field", restored(t, &struct{ Cart P }{c}).(*struct{ Cart P }).Cart)
-	wantBlanks(t, "a clone", Clone(c))
+	wantBlanks(t, "a clone", clone.Of(c))
 	inTable := restored(t, new(tableOf(map[int]P{1: c}))).(*table[int, P])
-	wantBlanks(t, "a table", inTable.held.all[0].value)
+	wantBlanks(t, "a table", inTable.stored().all[0].value)
 	if Diff(c, proto.Clone(c)) == "" {
 		t.Error("Diff does not see the blanks")
 	}
@@ -106,7 +108,7 @@ func testMessages[T any, P cart[T]](t *testing.T) {
 	addPart(c, c)
 	_, errState := capture(c, nil)
 	_, errCommand := marshalCommand(&c)
-	if !errors.Is(errState, errCycle) || !errors.Is(errCommand, errCycle) {
+	if !errors.Is(errState, trail.ErrCycle) || !errors.Is(errCommand, trail.ErrCycle) {
 		t.Errorf("got %v and %v for a cycle", errState, errCommand)
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
+
+	"example.com/raftactor/internal/value/codec/internal/syntax"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // Two kinds of values in package netip are neither valid nor zero, and their text loses them: a
@@ -25,11 +28,11 @@ var errInvalidAddress = errors.New("the value is neither valid nor zero, and wou
 func invalidAddressText(v reflect.Value) string {
 	switch v.Type() {
 	case reflect.TypeFor[netip.AddrPort]():
-		if a := pointerTo[netip.AddrPort](v); !a.IsValid() && a.Port() != 0 {
+		if a := schema.PointerTo[netip.AddrPort](v); !a.IsValid() && a.Port() != 0 {
 			return ":" + strconv.Itoa(int(a.Port()))
 		}
 	case reflect.TypeFor[netip.Prefix]():
-		if p := pointerTo[netip.Prefix](v); !p.IsValid() && p.Addr().IsValid() {
+		if p := schema.PointerTo[netip.Prefix](v); !p.IsValid() && p.Addr().IsValid() {
 			return p.Addr().String() + invalidPrefixSuffix
 		}
 	}
@@ -42,13 +45,13 @@ func setInvalidAddress(v reflect.Value, text string) bool {
 	case reflect.TypeFor[netip.AddrPort]():
 		digits, ok := strings.CutPrefix(text, ":")
 		if port, err := strconv.ParseUint(digits, 10, 16); ok && err == nil {
-			*pointerTo[netip.AddrPort](v) = netip.AddrPortFrom(netip.Addr{}, uint16(port))
+			*schema.PointerTo[netip.AddrPort](v) = netip.AddrPortFrom(netip.Addr{}, uint16(port))
 			return true
 		}
 	case reflect.TypeFor[netip.Prefix]():
 		address, ok := strings.CutSuffix(text, invalidPrefixSuffix)
 		if a, err := netip.ParseAddr(address); ok && err == nil {
-			*pointerTo[netip.Prefix](v) = netip.PrefixFrom(a, -1)
+			*schema.PointerTo[netip.Prefix](v) = netip.PrefixFrom(a, -1)
 			return true
 		}
 	}
@@ -62,7 +65,7 @@ func (e *encoder) invalidAddress(text string) error {
 		return errInvalidAddress
 	case modeState:
 		e.write(`""`)
-		e.note(noteExact, netipNotePrefix+text)
+		e.note(syntax.NoteExact, netipNotePrefix+text)
 		return nil
 	}
 	e.isCorrected = true

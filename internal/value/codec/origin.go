@@ -5,6 +5,10 @@ import (
 	"reflect"
 	"slices"
 	"time"
+
+	"example.com/raftactor/internal/value/codec/compare"
+	"example.com/raftactor/internal/value/codec/internal/syntax"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // Releases differ in how they decode a time whose offset equals the process's offset. Release 0.2
@@ -56,21 +60,30 @@ const stampOfNew, stampOfLocal = '\r', '\n'
 // log.
 const metaTime = "meta.time"
 
-func (p *plan) encodesTimes(seen map[*plan]bool) bool {
-	if !p.hasTimes || seen[p] {
+var timeWriters = schema.NewCache[bool]()
+
+// writesTimes reports whether the encoding of a type may contain a time.
+func writesTimes(p *schema.Plan) bool {
+	return timeWriters.Of(p, func(p *schema.Plan) bool {
+		return encodesTimes(p, map[*schema.Plan]bool{})
+	})
+}
+
+func encodesTimes(p *schema.Plan, seen map[*schema.Plan]bool) bool {
+	if !p.HasTimes || seen[p] {
 		return false
 	}
-	if seen[p] = true; p.isOwn || p.key != nil && p.key.hasTimes {
+	if seen[p] = true; p.IsOwn || p.Key != nil && p.Key.HasTimes {
 		return true
 	}
-	return p.elem != nil && p.elem.encodesTimes(seen) || slices.ContainsFunc(p.fields,
-		func(f field) bool { return f.name != metaTime && f.plan.encodesTimes(seen) })
+	return p.Elem != nil && encodesTimes(p.Elem, seen) || slices.ContainsFunc(p.Fields,
+		func(f schema.Field) bool { return f.Name != metaTime && encodesTimes(f.Plan, seen) })
 }
 
 // stampOf returns the white space to append to a command of a type, or "" if it needs none.
-func (s Settings) stampOf(p *plan) string {
+func (s Settings) stampOf(p *schema.Plan) string {
 	switch {
-	case p.asMessage() != nil, !p.hasTimes && !p.hasStruct():
+	case p.AsMessage() != nil, !p.HasTimes && !hasStruct(p):
 		return ""
 	case s.Zones == ZonesLocal:
 		return string(stampOfLocal)
@@ -92,7 +105,7 @@ func (s Settings) StampOf(v any) Stamp {
 	if err != nil || s.stampOf(p) == "" {
 		return Stamp{}
 	}
-	return Stamp{Text: s.stampOf(p), IsOptional: !p.writesTimes()}
+	return Stamp{Text: s.stampOf(p), IsOptional: !writesTimes(p)}
 }
 
 // Omit returns an encoded command without its stamp, if that is optional.
@@ -104,14 +117,17 @@ func (s Stamp) Omit(command []byte) []byte {
 }
 
 // hasStruct reports whether a type is a struct, or may lead to one.
-func (p *plan) hasStruct() bool {
-	return p.kind == reflect.Struct || p.isRecursive || p.elem != nil && p.elem.hasStruct()
+func hasStruct(p *schema.Plan) bool {
+	return p.Kind == reflect.Struct || p.IsRecursive || p.Elem != nil && hasStruct(p.Elem)
 }
 
 // preambles contains the white space that precedes an encoded state, and records its group's
 // origin. The presence of a preamble also shows that each time in the state is stored with its
 // zone. The state of an old group needs no preamble if it contains no times.
-var preambles = [...]string{OriginOld: "\r\r", OriginNew: "\r\t", OriginUnknown: "\t\r"}
+var preambles = [...]string{
+	OriginOld: syntax.PreambleOld, OriginNew: syntax.PreambleNew,
+	OriginUnknown: syntax.PreambleUnknown,
+}
 
 // After returns the group's origin after it has applied command.
 func (o Origin) After(command []byte) Origin {
@@ -148,8 +164,8 @@ func (s Settings) withZones(r rules, o Origin) rules {
 // it. The preamble is two white space characters that encode the group's [Origin]: see preambles.
 func (d *decoder) readPreamble() {
 	for origin, preamble := range preambles {
-		if d.rules.isState && d.followsAll(preamble) {
-			d.next += len(preamble)
+		if d.rules.isState && d.FollowsAll(preamble) {
+			d.Next += len(preamble)
 			d.origin, d.rules.isLocal = Origin(origin), false
 			return
 		}
@@ -160,7 +176,7 @@ func (d *decoder) readPreamble() {
 // It returns false if the local zone is UTC: the choice then changes only the address of the zone,
 // and releases 0.2 and 0.3 both restore time.UTC from a snapshot.
 func (r rules) keepsLocal(t time.Time) bool {
-	if !r.isLocal || t.Location() != time.Local || isAlwaysUTC(t) {
+	if !r.isLocal || t.Location() != time.Local || compare.IsAlwaysUTC(t) {
 		return false
 	}
 	if r.onLocal != nil {

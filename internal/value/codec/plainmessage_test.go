@@ -10,6 +10,9 @@ import (
 	"google.golang.org/protobuf/types/gofeaturespb"
 	"google.golang.org/protobuf/types/known/structpb"
 	"google.golang.org/protobuf/types/known/typepb"
+
+	"example.com/raftactor/internal/value/codec/message"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 func withUnknownField[M proto.Message](m M) M {
@@ -55,7 +58,7 @@ func TestOnlyAMessageThatProtobufRestoresIsPlain(t *testing.T) {
 		},
 	} {
 		v := reflect.ValueOf(c.message).Elem()
-		if got := isPlainMessage(planOf(v.Type()), v); got != c.want {
+		if got := message.IsPlain(schema.PlanOf(v.Type()), v); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}

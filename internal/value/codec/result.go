@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/internal/value/codec/internal/literal"
 	"example.com/raftactor/internal/value/codec/internal/quick"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A command can be refused, but its result cannot: the command has had its effect. A result
@@ -23,7 +24,7 @@ func MarshalResult(prefix []byte, v any) (data []byte, isPlain bool, err error) 
 	}
 	data, ok := marshalPlainMessage(prefix, p, root, noLimit)
 	if !ok {
-		data, ok = p.layout().Encode(prefix, root)
+		data, ok = quickLayoutOf(p).Encode(prefix, root)
 	}
 	if ok {
 		return data, true, nil
@@ -45,13 +46,13 @@ func MarshalPlain(prefix []byte, v any) ([]byte, error) {
 // marshalResultByPlan encodes a result through reflection. Unlike the fast paths, it handles every
 // value.
 func marshalResultByPlan(
-	prefix []byte, p *plan, v reflect.Value, m mode,
+	prefix []byte, p *schema.Plan, v reflect.Value, m mode,
 ) (data []byte, isPlain bool, err error) {
-	e := newEncoder(m, p.name)
+	e := newEncoder(m, p.Name)
 	defer e.release()
-	e.unmeasured = typedValue{p, v}
+	e.unmeasured = schema.Typed{Plan: p, Value: v}
 	if err := e.whole(p, v); err != nil {
-		return nil, false, e.wrap("encoding", err)
+		return nil, false, e.Wrap("encoding", err)
 	}
 	data = append(append(make([]byte, 0, len(prefix)+len(e.buf)), prefix...), e.buf...)
 	return data, !e.isCorrected, nil
@@ -69,23 +70,23 @@ func (e *encoder) extends() bool {
 
 // keepsPointer reports whether a field stays although omitzero would leave it out. The option asks
 // the target of a pointer, so a pointer to the zero time would arrive as nil.
-func (e *encoder) keepsPointer(p *plan, v reflect.Value) bool {
-	if !e.isSent() || p.kind != reflect.Pointer || v.IsNil() {
+func (e *encoder) keepsPointer(p *schema.Plan, v reflect.Value) bool {
+	if !e.isSent() || p.Kind != reflect.Pointer || v.IsNil() {
 		return false
 	}
-	data, err := appendOwn(nil, p.elem, v.Elem(), false)
+	data, err := appendOwn(nil, p.Elem, v.Elem(), false)
 	isKept := err == nil && string(data) != "null"
 	e.isCorrected = e.isCorrected || isKept
 	return isKept
 }
 
 // sentStructure encodes a value of a type that has no marshal method, for its unmarshal method.
-func (e *encoder) sentStructure(p *plan, v reflect.Value) error {
+func (e *encoder) sentStructure(p *schema.Plan, v reflect.Value) error {
 	start, nonZeros := len(e.buf), e.nonZeros
 	if err := e.structure(p, v); err != nil {
 		return err
 	}
-	if p.usesNewJSON && p.unmarshals() {
+	if p.UsesNewJSON && p.Unmarshals() {
 		e.isCorrected = true
 		if data, isReplaced := asUnmarshalExpects(p, v, e.buf[start:]); isReplaced {
 			e.buf, e.nonZeros = append(e.buf[:start], data...), nonZeros
@@ -93,7 +94,7 @@ func (e *encoder) sentStructure(p *plan, v reflect.Value) error {
 			return e.limit.check(len(e.buf))
 		}
 	}
-	if e.mode == modeResult && e.isCorrected && p.isOpen && checkJSON(e.buf[start:]) != nil {
+	if e.mode == modeResult && e.isCorrected && p.IsOpen && checkJSON(e.buf[start:]) != nil {
 		e.buf = e.buf[:start] // the method cannot read an extended form
 		return e.rescue(p, v)
 	}
@@ -102,11 +103,11 @@ func (e *encoder) sentStructure(p *plan, v reflect.Value) error {
 
 // failedOwn encodes a part of a result whose marshal method has given no JSON, or returns err. The
 // buffer ends before the value.
-func (e *encoder) failedOwn(p *plan, v reflect.Value, err error) error {
+func (e *encoder) failedOwn(p *schema.Plan, v reflect.Value, err error) error {
 	e.isCorrected = true
-	useJSON, _ := p.marshalers(e.isInMap)
+	useJSON, _ := p.Marshalers(e.isInMap)
 	switch {
-	case p.form == formRaw:
+	case p.Form == schema.FormRaw:
 		return e.rescue(p, v)
 	case !errors.Is(err, errInvalidUTF8):
 		return err
@@ -122,7 +123,7 @@ func (e *encoder) failedOwn(p *plan, v reflect.Value, err error) error {
 // correctOwnTimes corrects the times that a marshal method has written into the buffer from start
 // on, if RFC 3339 has changed their instants.
 func (e *encoder) correctOwnTimes(v reflect.Value, start int) {
-	walkTimes(v, func(t *time.Time) bool {
+	schema.WalkTimes(v, func(t *time.Time) bool {
 		if quick.HasSecondsInOffset(*t) {
 			wrong := t.AppendFormat(nil, time.RFC3339Nano)
 			right := withOffsetInMinutes(*t).AppendFormat(nil, time.RFC3339Nano)

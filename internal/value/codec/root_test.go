@@ -11,6 +11,7 @@ import (
 
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/value/codec/internal/carts"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 func TestOnlyMethodsMakeAValueReferToItself(t *testing.T) {
@@ -27,7 +28,7 @@ func TestOnlyMethodsMakeAValueReferToItself(t *testing.T) {
 		reflect.TypeFor[struct{ F [1]family }]():   true,
 		reflect.TypeFor[table[string, int]]():      true,
 	} {
-		if got := MayReferToItself(typ); got != want {
+		if got := schema.MayReferToItself(typ); got != want {
 			t.Errorf("%v: got %v, want %v", typ, got, want)
 		}
 	}
@@ -47,13 +48,13 @@ func TestAMessageIsAcceptedIfTheGeneralPathDecodesIt(t *testing.T) {
 			root.Fill(reflect.New(reflect.TypeOf(message)).Interface())
 			for round := range sampletest.Rounds(t, 3000) {
 				data := damaged(rand.New(rand.NewPCG(uint64(round), 0)), valid)
-				into := reflect.New(root.plan.t).Elem()
-				err := unmarshalByPlan(data, root.plan, into, proposedRules)
+				into := reflect.New(root.Plan.Type).Elem()
+				err := unmarshalByPlan(data, root.Plan, into, proposedRules)
 				if root.Accepts(data) && err != nil {
 					t.Fatalf("%q is accepted, want %v", data, err)
 				}
-				if !root.Accepts(valid) || !root.value.IsNil() || proto.Size(root.spare) > 0 {
-					t.Fatalf("%q has left %v and %v", data, root.value, root.spare)
+				if !root.Accepts(valid) || !root.Value.IsNil() || proto.Size(root.spare) > 0 {
+					t.Fatalf("%q has left %v and %v", data, root.Value, root.spare)
 				}
 			}
 		})

@@ -10,7 +10,6 @@ import (
 	"net/netip"
 	"net/url"
 	"reflect"
-	"runtime/debug"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +17,10 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/internal/value/codec/clone"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A boxed stores its content with encoding/json, and a forgetful does not store it.
@@ -165,8 +168,8 @@ func TestATaggedCacheNeedsNoMethods(t *testing.T) {
 	}
 	s := tableOf(map[int]totals{1: {[]int{1}, func() int { return 1 }}})
 	must(t, checkType[table[int, totals]]("state"))
-	got := restored(t, &s).(*table[int, totals]).held.all[0].value
-	if len(got.Items) != 1 || got.sum != nil || canClone(reflect.TypeFor[totals]()) {
+	got := restored(t, &s).(*table[int, totals]).stored().all[0].value
+	if len(got.Items) != 1 || got.sum != nil || clone.IsSafe(reflect.TypeFor[totals]()) {
 		t.Errorf("got %+v, or a Map would clone the cache", got)
 	}
 }
@@ -217,7 +220,7 @@ func (l *hiddenList) UnmarshalJSON(data []byte) error {
 }
 
 func TestADeepStateIsReadButNotWritten(t *testing.T) {
-	const levels = writtenDepthMax + 2
+	const levels = trail.WrittenDepthMax + 2
 	_, err := write(Settings{}, listOf(levels), OriginNew)
 	wantError(t, err, "deeper than 20000 levels: use a slice")
 	stored := strings.Repeat(`{"Next":`, levels) + "null" + strings.Repeat("}", levels)
@@ -234,39 +237,18 @@ func TestADeepStateIsReadButNotWritten(t *testing.T) {
 // A copy would take memory for each level, before the encoder could refuse the state.
 func TestADeepStateIsEncodedWithoutACopy(t *testing.T) {
 	capture := func(levels int) (*Image, error) {
-		return Settings{}.Capture(listOf(levels), OriginNew, func(Collection) {})
+		return Settings{}.Capture(listOf(levels), OriginNew, func(schema.Collection) {})
 	}
-	_, err := capture(writtenDepthMax + 2)
+	_, err := capture(trail.WrittenDepthMax + 2)
 	wantError(t, err, "deeper than 20000 levels")
 
-	image, err := capture(stackDepthMax)
+	image, err := capture(trail.StackDepthMax)
 	must(t, err)
 	defer image.Release()
 	var got strings.Builder
 	_, err = image.WriteTo(&got)
 	must(t, err)
-	if levels := strings.Count(got.String(), `"Next"`); levels < stackDepthMax-1 {
-		t.Errorf("got %d levels, want %d", levels, stackDepthMax)
-	}
-}
-
-func TestOnlyLocalModulesBelongToTheProgram(t *testing.T) {
-	modules := editableIn(&debug.BuildInfo{
-		Main: debug.Module{Path: "a.com/shop"},
-		Deps: []*debug.Module{
-			{Path: "a.com/shop/sdk", Version: "v1.0.0"},
-			{Path: "a.com/workspace", Version: "(devel)"},
-			{Path: "a.com/shared", Version: "v0.0.0", Replace: &debug.Module{Path: "../shared"}},
-			{Path: "b.com/fork", Version: "v1.0.0", Replace: &debug.Module{Version: "v1.0.1"}},
-		},
-	})
-	for path, want := range map[string]bool{
-		"main": true, "a.com/shop_test": true, "a.com/shop/cart": true, "a.com/workspace": true,
-		"a.com/shared/money": true, "a.com/shop/sdk/ids": false, "a.com/shopping": false,
-		"b.com/fork": false, "math/big": false,
-	} {
-		if got := isEditable(path, modules); got != want {
-			t.Errorf("%s: got %t, want %t", path, got, want)
-		}
+	if levels := strings.Count(got.String(), `"Next"`); levels < trail.StackDepthMax-1 {
+		t.Errorf("got %d levels, want %d", levels, trail.StackDepthMax)
 	}
 }

@@ -8,6 +8,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"example.com/raftactor/internal/value/codec/internal/syntax"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // stateRepeatsMax limits the bytes that a state, or the entries of one collection, may spend on
@@ -25,10 +29,10 @@ const stateRepeatsMax = 8 << 20
 // collections, or one entry of a frozen collection, which shares nothing with the rest.
 type labels struct {
 	isFirstPass bool
-	seen        map[reference]int64 // the size of each value's encoding
-	shared      map[reference]int   // values seen twice; the label's number, once written
+	seen        map[trail.Reference]int64 // the size of each value's encoding
+	shared      map[trail.Reference]int   // values seen twice; the label's number, once written
 	// size accumulates the distinct and the repeated bytes of all first passes so far.
-	size size
+	size trail.Size
 	// refers is true if the second pass writes references instead of repeating values.
 	refers bool
 	// hasProbed is true if the first pass has written a value's fields instead of calling its marshal
@@ -43,42 +47,24 @@ type labels struct {
 const entrySeparator = "."
 
 func newLabels(prefix string) *labels {
-	return &labels{seen: map[reference]int64{}, shared: map[reference]int{}, prefix: prefix}
-}
-
-// canBeShared reports whether a value may get a label, which records that it occurs in several
-// places. A slice gets this kind of label only if the encoder writes references instead of
-// repeating values: slicelabel.go has the usual kind.
-func (p *plan) canBeShared() bool {
-	return p.kind == reflect.Pointer && p.elem.t.Size() > 0 || p.kind == reflect.Map ||
-		p.form == formCollection || p.kind == reflect.Slice && p.isRecursive
-}
-
-// identityOf returns the reference that identifies a value. Its address is 0 if the value cannot be
-// shared.
-func identityOf(p *plan, v reflect.Value) reference {
-	switch {
-	case !p.canBeShared() || p.kind == reflect.Slice && v.Len() == 0:
-		return reference{}
-	case p.form == formCollection:
-		return reference{t: p.t, address: slotOf(v).address()}
+	return &labels{
+		seen: map[trail.Reference]int64{}, shared: map[trail.Reference]int{}, prefix: prefix,
 	}
-	return referenceOf(v)
 }
 
 // labelled encodes a value of a state. If the value occurs in several places, labelled appends the
 // label that identifies it, and may write a reference instead of the value.
-func (e *encoder) labelled(p *plan, v reflect.Value) error {
-	l, id := e.labels, identityOf(p, v)
-	if l.isFirstPass && id.address != 0 {
+func (e *encoder) labelled(p *schema.Plan, v reflect.Value) error {
+	l, id := e.labels, schema.IdentityOf(p, v)
+	if l.isFirstPass && id.Address != 0 {
 		return e.record(id, p, v)
 	}
 	label, isShared := l.shared[id]
-	if !isShared || p.kind == reflect.Slice && !l.refers {
+	if !isShared || p.Kind == reflect.Slice && !l.refers {
 		return e.marked(p, v)
 	}
 	if label != 0 && l.refers {
-		e.buf = append(e.buf, signReference)
+		e.buf = append(e.buf, syntax.SignReference)
 		e.nonZeros++
 	} else if err := e.marked(p, v); err != nil {
 		return err
@@ -87,22 +73,22 @@ func (e *encoder) labelled(p *plan, v reflect.Value) error {
 		l.last++
 		label, l.shared[id] = l.last, l.last
 	}
-	e.note(noteLabel, l.prefix+strconv.Itoa(label))
+	e.note(syntax.NoteLabel, l.prefix+strconv.Itoa(label))
 	return nil
 }
 
 // record encodes a value during the first pass, unless it was seen before.
-func (e *encoder) record(id reference, p *plan, v reflect.Value) error {
+func (e *encoder) record(id trail.Reference, p *schema.Plan, v reflect.Value) error {
 	l := e.labels
 	if bytes, isSeen := l.seen[id]; isSeen {
 		l.shared[id] = 0
-		l.size.repeat(bytes)
-		e.buf = append(e.buf, signReference)
+		l.size.Repeat(bytes)
+		e.buf = append(e.buf, syntax.SignReference)
 		return nil
 	}
-	before := e.position() + l.size.repeated
+	before := e.position() + l.size.Repeated
 	err := e.marked(p, v)
-	l.seen[id] = e.position() + l.size.repeated - before
+	l.seen[id] = e.position() + l.size.Repeated - before
 	return err
 }
 
@@ -112,7 +98,7 @@ var errShared = errors.New("a part of the value is shared")
 // of by its marshal method. That is necessary if it contains shared values, because the method
 // cannot write their labels. In the first pass it returns true, so that the pass can find the
 // shared values.
-func (l *labels) needsFields(p *plan, v reflect.Value) bool {
+func (l *labels) needsFields(p *schema.Plan, v reflect.Value) bool {
 	if l.isFirstPass {
 		l.hasProbed = true
 		return true
@@ -127,17 +113,17 @@ func (l *labels) needsFields(p *plan, v reflect.Value) bool {
 // references.
 func (l *labels) firstPass(e *encoder, encode func(*encoder) error) error {
 	if len(l.seen) > 64 { // the cost of clear depends on the map's largest size so far
-		l.seen, l.shared = map[reference]int64{}, map[reference]int{}
+		l.seen, l.shared = map[trail.Reference]int64{}, map[trail.Reference]int{}
 	}
 	clear(l.seen)
 	clear(l.shared)
-	repeated := l.size.repeated
+	repeated := l.size.Repeated
 	e.labels, l.isFirstPass = l, true
 	err := encode(e)
 	l.isFirstPass = false
-	l.size.distinct += e.position()
-	if l.refers = l.size.exceeds(stateRepeatsMax); l.refers {
-		l.size.repeated = repeated
+	l.size.Distinct += e.position()
+	if l.refers = l.size.Exceeds(stateRepeatsMax); l.refers {
+		l.size.Repeated = repeated
 	}
 	return err
 }
@@ -154,21 +140,21 @@ func (e *encoder) scan(encode func(*encoder) error) {
 }
 
 // mayShare reports whether a value may contain the same pointer or map twice, judging by its type.
-func mayShare(p *plan, seen map[*plan]bool, isRepeated bool) bool {
-	if p.canBeShared() {
+func mayShare(p *schema.Plan, seen map[*schema.Plan]bool, isRepeated bool) bool {
+	if p.CanBeShared() {
 		if isRepeated || seen[p] {
 			return true
 		}
 		seen[p] = true
 	}
-	if p.isRecursive && p.form != formMessage && p.kind != reflect.Pointer {
+	if p.IsRecursive && p.Form != schema.FormMessage && p.Kind != reflect.Pointer {
 		return true
 	}
-	if p.elem != nil {
-		return mayShare(p.elem, seen, isRepeated || p.kind != reflect.Pointer)
+	if p.Elem != nil {
+		return mayShare(p.Elem, seen, isRepeated || p.Kind != reflect.Pointer)
 	}
-	return slices.ContainsFunc(p.parts, func(f field) bool {
-		return mayShare(f.plan, seen, isRepeated)
+	return slices.ContainsFunc(p.Parts, func(f schema.Field) bool {
+		return mayShare(f.Plan, seen, isRepeated)
 	})
 }
 
@@ -190,22 +176,22 @@ func (l *labelledValues) scopeOf(label string) *map[string]reflect.Value {
 
 // share reads the label after a value, if there is one. It replaces the value with the first value
 // that had the same label, unless the program has since changed the type of one of them.
-func (d *decoder) share(p *plan, v reflect.Value) error {
-	if !p.canBeShared() {
+func (d *decoder) share(p *schema.Plan, v reflect.Value) error {
+	if !p.CanBeShared() {
 		return nil
 	}
 	d.skipMarks()
-	text, err := d.note(noteLabel)
+	text, err := d.note(syntax.NoteLabel)
 	if text == nil {
 		return err
 	}
 	label := string(text)
 	scope := d.labelled.scopeOf(label)
-	if first, ok := (*scope)[label]; ok && first.Type() == p.t {
+	if first, ok := (*scope)[label]; ok && first.Type() == p.Type {
 		v.Set(first)
 		return nil
 	}
-	if p.kind == reflect.Slice { // an append at one place must not affect the others
+	if p.Kind == reflect.Slice { // an append at one place must not affect the others
 		v.SetCap(v.Len())
 	}
 	remember(scope, label, v)
@@ -213,8 +199,8 @@ func (d *decoder) share(p *plan, v reflect.Value) error {
 }
 
 func (d *decoder) skipMarks() {
-	for d.follows(mark) || d.follows(zeroMark[0]) {
-		d.next++
+	for d.Follows(mark) || d.Follows(zeroMark[0]) {
+		d.Next++
 	}
 }
 
@@ -223,19 +209,19 @@ func remember(scope *map[string]reflect.Value, label string, v reflect.Value) {
 	if *scope == nil {
 		*scope = map[string]reflect.Value{}
 	}
-	(*scope)[label] = addressable(v)
+	(*scope)[label] = schema.Addressable(v)
 }
 
-// referred decodes a reference to an earlier value. The caller has consumed signReference.
-func (d *decoder) referred(p *plan, v reflect.Value) error {
-	text, err := d.note(noteLabel)
+// referred decodes a reference to an earlier value. The caller has consumed syntax.SignReference.
+func (d *decoder) referred(p *schema.Plan, v reflect.Value) error {
+	text, err := d.note(syntax.NoteLabel)
 	if err != nil {
 		return err
 	}
 	first, ok := (*d.labelled.scopeOf(string(text)))[string(text)]
-	if !ok || first.Type() != p.t {
+	if !ok || first.Type() != p.Type {
 		return fmt.Errorf("the value is shared with one that this program has not read as a %v: "+
-			"it needs all fields that share the value, with one type", p.t)
+			"it needs all fields that share the value, with one type", p.Type)
 	}
 	v.Set(first)
 	return nil

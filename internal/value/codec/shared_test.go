@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"example.com/raftactor/internal/value/codec/clone"
 )
 
 type task struct {
@@ -56,14 +58,14 @@ func TestWorkFollowsObjectsAndNotPaths(t *testing.T) {
 	for id, task := range pipelineOf(stages) {
 		byID.set(id, task)
 	}
-	if all := wantSmall(t, &byID).held.all; all[3].value.Needs[0] != all[0].value {
+	if all := wantSmall(t, &byID).stored().all; all[3].value.Needs[0] != all[0].value {
 		t.Error("the entries of a linked table no longer share")
 	}
 
 	type project struct{ Tasks []*task }
 	projects := tableOf(map[int]project{1: {pipelineOf(stages)}, 2: {pipelineOf(stages)}})
-	wantPipeline(t, wantSmall(t, &projects).held.all[1].value.Tasks, stages)
-	wantPipeline(t, Clone(projects.held.all[0].value).Tasks, stages)
+	wantPipeline(t, wantSmall(t, &projects).stored().all[1].value.Tasks, stages)
+	wantPipeline(t, clone.Of(projects.stored().all[0].value).Tasks, stages)
 
 	type tree struct {
 		Children []tree
@@ -152,7 +154,7 @@ func TestReferences(t *testing.T) {
 	}
 	var asTable struct{ First table[int, task] }
 	must(t, decode(strings.NewReader(stored), &asTable, true))
-	if got := asTable.First.held.all[1].value.Needs[0].ID; got != 7 {
+	if got := asTable.First.stored().all[1].value.Needs[0].ID; got != 7 {
 		t.Errorf("got %d, want 7", got)
 	}
 	wantError(t, decode(strings.NewReader(stored), &asTable, false), `unknown field "Last"`)

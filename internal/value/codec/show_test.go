@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"math"
 	"math/big"
@@ -23,16 +22,18 @@ import (
 	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/platform/printable"
 	"example.com/raftactor/internal/value/codec/internal/carts"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/show"
 )
 
-// shown returns what Show writes, which must be printable JSON however the input is divided.
+// shown returns what show.State writes, which must be printable JSON however the input is divided.
 func shown(t *testing.T, data []byte) string {
 	t.Helper()
 	var whole, pieces strings.Builder
-	if err := Show(&whole, bytes.NewReader(data)); err != nil {
+	if err := show.State(&whole, bytes.NewReader(data)); err != nil {
 		t.Fatalf("got %v for %q", err, data)
 	}
-	must(t, Show(&pieces, iotest.OneByteReader(bytes.NewReader(data))))
+	must(t, show.State(&pieces, iotest.OneByteReader(bytes.NewReader(data))))
 	text := whole.String()
 	if !json.Valid([]byte(text)) || !utf8.ValidString(text) || printable.Line(text) != text {
 		t.Fatalf("got %q for %q, want printable JSON", text, data)
@@ -160,19 +161,6 @@ func TestShowSpellsAReferenceAsThePathOfItsValue(t *testing.T) {
 	}
 }
 
-func TestShowForgetsOnlyLabelsThatAreNotInUse(t *testing.T) {
-	var paths labelPaths
-	paths.enter()
-	for index := range 3 * generationBytesMax / (2 * overheadBytes) {
-		paths.setIndex(index)
-		paths.record(fmt.Sprint(index))
-		paths.find("1")
-	}
-	if got := string(paths.appendPath(paths.appendPath(nil, "0"), "1")); got != "null[1]" {
-		t.Errorf("got %s, want null[1]", got)
-	}
-}
-
 func TestShowWritesNothingOfDataThatIsNotJSON(t *testing.T) {
 	for name, data := range map[string]string{
 		"nothing":                "",
@@ -188,26 +176,27 @@ func TestShowWritesNothingOfDataThatIsNotJSON(t *testing.T) {
 		"a reference to nothing": `[*]`,
 	} {
 		var out strings.Builder
-		if err := Show(&out, strings.NewReader(data)); !errors.Is(err, ErrForeign) || out.Len() > 0 {
+		if err := show.State(&out, strings.NewReader(data)); !errors.Is(err, show.ErrForeign) ||
+			out.Len() > 0 {
 			t.Errorf("%s: got %v and %q, want only ErrForeign", name, err, out.String())
 		}
-		if must(t, ShowRaw(&out, strings.NewReader(data))); out.String() != data {
+		if must(t, show.Raw(&out, strings.NewReader(data))); out.String() != data {
 			t.Errorf("%s: got the bytes %q", name, out.String())
 		}
 	}
 }
 
 func TestShowRawGivesPlainProtobufForAMessage(t *testing.T) {
-	for _, size := range []int{0, 1, 100, heldBytes*3/4 - 9, 3 * heldBytes} {
+	for _, size := range []int{0, 1, 100, (1<<20)*3/4 - 9, 3 * (1 << 20)} {
 		state := wrapperspb.String(strings.Repeat("a", size))
 		want, err := proto.Marshal(state)
 		must(t, err)
 		data := snapshotOfNewGroup(t, state)
-		if err := Show(io.Discard, bytes.NewReader(data)); err != ErrMessage {
+		if err := show.State(io.Discard, bytes.NewReader(data)); err != show.ErrMessage {
 			t.Errorf("%d bytes: got %v, want ErrMessage", size, err)
 		}
 		var got bytes.Buffer
-		if must(t, ShowRaw(&got, bytes.NewReader(data))); !bytes.Equal(got.Bytes(), want) {
+		if must(t, show.Raw(&got, bytes.NewReader(data))); !bytes.Equal(got.Bytes(), want) {
 			t.Errorf("got %d bytes, want %d of protobuf", got.Len(), len(want))
 		}
 	}
@@ -219,9 +208,9 @@ func TestShowRawGivesPlainProtobufForAMessage(t *testing.T) {
 
 func TestShowReportsTheErrorsOfItsReaderAndWriter(t *testing.T) {
 	broken := errors.New("broken")
-	large := `["` + strings.Repeat("a", 2*heldBytes) + `"]`
-	for _, show := range []func(io.Writer, io.Reader) error{Show, ShowRaw} {
-		for _, start := range []string{"", "12", `{"a":`, "\x00" + messageStart} {
+	large := `["` + strings.Repeat("a", 2*(1<<20)) + `"]`
+	for _, show := range []func(io.Writer, io.Reader) error{show.State, show.Raw} {
+		for _, start := range []string{"", "12", `{"a":`, "\x00" + `!{"Message":"`} {
 			in := io.MultiReader(strings.NewReader(start), iotest.ErrReader(broken))
 			if err := show(io.Discard, in); err != broken {
 				t.Errorf("got %v after %q, want the reader's error", err, start)
@@ -242,7 +231,7 @@ func TestShowAllocatesLittleForALargeState(t *testing.T) {
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		must(t, Show(io.Discard, strings.NewReader(data)))
+		must(t, show.State(io.Discard, strings.NewReader(data)))
 		runtime.ReadMemStats(&after)
 		if got := after.TotalAlloc - before.TotalAlloc; got > size/2 {
 			t.Errorf("%s: allocated %d bytes for a state of %d", name, got, size)
@@ -260,22 +249,22 @@ func TestAppendShownAcceptsOnlyWhatACommandOrAResultMayContain(t *testing.T) {
 		`#"NaN"`:          `"NaN"`,
 		`[#"/w=="]`:       `[{"$bytes":"/w=="}]`,
 		`{"a":1} and 2`:   "",
-		strings.Repeat("[", commandDepthMax+1) + strings.Repeat("]", commandDepthMax+1): "",
+		strings.Repeat("[", trail.CommandDepthMax+1) + strings.Repeat("]", trail.CommandDepthMax+1): "",
 	} {
-		got, ok := AppendShown([]byte("> "), []byte(command))
+		got, ok := show.Append([]byte("> "), []byte(command))
 		if string(got) != "> "+want || ok != (want != "") {
 			t.Errorf("%.40q: got %q and %t, want %q", command, got, ok, want)
 		}
 	}
 }
 
-// FuzzShow checks that all output is printable JSON, and that Show rejects no JSON.
+// FuzzShow checks that all output is printable JSON, and that show.State rejects no JSON.
 func FuzzShow(f *testing.F) {
 	f.Add([]byte(`{"Table":{!#"/w==":&null,"a":#"NaN"},"Phases":{!!0:!"\u00e9"}}`))
 	f.Add([]byte(strings.ReplaceAll("\r\t"+`{"L":[{"S":"a"}@,*@]}`, "@", "\n\r\n  \t\t   \t\n")))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		isJSON := json.Valid(data) && data[0] > ' '
-		if len(data) < 1000 && (isJSON || Show(io.Discard, bytes.NewReader(data)) == nil) {
+		if len(data) < 1000 && (isJSON || show.State(io.Discard, bytes.NewReader(data)) == nil) {
 			shown(t, data)
 		}
 	})

@@ -9,12 +9,14 @@ import (
 	"unsafe"
 
 	"example.com/raftactor/internal/value/codec/internal/quick"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // Two slices with the same address and length are one slice: each occurrence is written in full,
 // and followed by the same label. Programs share constant slices among very many entries, so these
 // labels are cheaper than the labels of pointers (shared.go). A scan finds the shared slices before
-// the encoding (slicescan.go), package quick writes and reads their labels, and a label takes one
+// the encoding (package alias), package quick writes and reads their labels, and a label takes one
 // byte for each bit of its number.
 //
 // A slice's label has its own opener, and comes after all other white space. Release 0.12 thus
@@ -29,16 +31,16 @@ const (
 // sliceLabels numbers the shared slices of a state, or of one entry of a frozen collection.
 type sliceLabels struct {
 	// numbers contains the shared slices, with 0 for those that were not written yet.
-	numbers map[memoryID]uint64
+	numbers map[trail.MemoryID]uint64
 	last    uint64
 	// scope is 0 for a state. For entries, it makes their labels unique in the state.
 	scope uint64
 }
 
 // reset begins the labels of a value with these shared slices.
-func (l *sliceLabels) reset(shared []memoryID) {
+func (l *sliceLabels) reset(shared []trail.MemoryID) {
 	if l.numbers = nil; len(shared) > 0 {
-		l.numbers = make(map[memoryID]uint64, len(shared))
+		l.numbers = make(map[trail.MemoryID]uint64, len(shared))
 	}
 	for _, id := range shared {
 		l.numbers[id] = 0
@@ -46,19 +48,19 @@ func (l *sliceLabels) reset(shared []memoryID) {
 }
 
 // labelSlice appends the label of a value that is a shared slice, or points to one.
-func (e *encoder) labelSlice(p *plan, v reflect.Value) {
+func (e *encoder) labelSlice(p *schema.Plan, v reflect.Value) {
 	if p, v = pointedSlice(p, v); p != nil {
-		e.buf, _ = e.AppendSliceLabel(e.buf, p.elem.t, v.UnsafePointer(), v.Len(), true)
+		e.buf, _ = e.AppendSliceLabel(e.buf, p.Elem.Type, v.UnsafePointer(), v.Len(), true)
 	}
 }
 
 // pointedSlice returns the slice that a value is or points to, or a nil plan.
-func pointedSlice(p *plan, v reflect.Value) (*plan, reflect.Value) {
+func pointedSlice(p *schema.Plan, v reflect.Value) (*schema.Plan, reflect.Value) {
 	// A recursive type may consist of endless pointers to pointers.
-	for p.kind == reflect.Pointer && (p.elem.kind == reflect.Slice || !p.isRecursive) && !v.IsNil() {
-		p, v = p.elem, v.Elem()
+	for p.Kind == reflect.Pointer && (p.Elem.Kind == reflect.Slice || !p.IsRecursive) && !v.IsNil() {
+		p, v = p.Elem, v.Elem()
 	}
-	if p.kind != reflect.Slice {
+	if p.Kind != reflect.Slice {
 		return nil, v
 	}
 	return p, v
@@ -72,7 +74,7 @@ func (e *encoder) AppendSliceLabel(
 	if l.numbers == nil {
 		return b, true
 	}
-	id := memoryID{data, length, typeAddress(elem)}
+	id := trail.MemoryID{Address: data, Length: length, Type: trail.TypeAddress(elem)}
 	number, isShared := l.numbers[id]
 	switch {
 	case !isShared:
@@ -97,23 +99,23 @@ func appendBits(b []byte, n uint64) []byte {
 }
 
 // readSliceLabel reads the label of a value that is a slice, or points to one, if it has a label.
-func (d *decoder) readSliceLabel(p *plan, v reflect.Value) error {
+func (d *decoder) readSliceLabel(p *schema.Plan, v reflect.Value) error {
 	if p, v = pointedSlice(p, v); p == nil {
 		return nil
 	}
 	d.skipMarks()
-	if !d.followsAll(sliceOpener) {
+	if !d.FollowsAll(sliceOpener) {
 		return nil
 	}
 	end := len(sliceOpener)
-	for d.has(end) && strings.IndexByte(" \t"+sliceScopeSeparator, d.buf[d.next+end]) >= 0 {
+	for d.Has(end) && strings.IndexByte(" \t"+sliceScopeSeparator, d.Buf[d.Next+end]) >= 0 {
 		end++
 	}
-	if !d.has(end) || d.buf[d.next+end] != '\n' {
+	if !d.Has(end) || d.Buf[d.Next+end] != '\n' {
 		return errors.New("incomplete label after a slice")
 	}
-	d.JoinSlice(d.buf[d.next+len(sliceOpener):d.next+end], v)
-	d.next += end + 1
+	d.JoinSlice(d.Buf[d.Next+len(sliceOpener):d.Next+end], v)
+	d.Next += end + 1
 	return nil
 }
 
@@ -129,7 +131,7 @@ func (d *decoder) JoinSlice(label []byte, slice reflect.Value) {
 	case !ok:
 		remember(scope, string(label), slice)
 	case first.Type().Elem() == slice.Type().Elem() && first.Len() == slice.Len():
-		*addressIn(slice) = first.UnsafePointer()
+		*schema.AddressIn(slice) = first.UnsafePointer()
 	}
 }
 

@@ -8,6 +8,9 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"example.com/raftactor/internal/value/codec/clone"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // isOneSlice reports whether two slices that are not empty have the same memory.
@@ -36,11 +39,11 @@ func TestASliceInTwoPlacesStaysOneSlice(t *testing.T) {
 		data, data, ip, ip,
 	}
 	for way, got := range map[string]*match{
-		"a snapshot": restored(t, state).(*match), "a clone": Clone(state),
+		"a snapshot": restored(t, state).(*match), "a clone": clone.Of(state),
 	} {
 		var inEntry []int
-		for _, value := range got.InEntry.filled().Entries {
-			inEntry = pointerTo[scoreboard](value).Shown
+		for _, value := range got.InEntry.stored().Entries {
+			inEntry = schema.PointerTo[scoreboard](value).Shown
 		}
 		for i, other := range [][]int{got.Named, *got.Behind, inEntry, got.InMaps[0]["a"]} {
 			if !isOneSlice(got.Scores, other) || cap(other) != len(other) {

@@ -12,34 +12,36 @@ import (
 	"pgregory.net/rapid"
 
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // eachSlice calls visit for the slices with memory in a generated value, in the same order for
 // equal values. It does so before it visits their elements, and visit may replace them.
 func eachSlice(v reflect.Value, visit func(reflect.Value)) {
-	p := planOf(v.Type())
-	if p.kind == reflect.Slice && v.Len() > 0 && p.elem.t.Size() > 0 {
+	p := schema.PlanOf(v.Type())
+	if p.Kind == reflect.Slice && v.Len() > 0 && p.Elem.Type.Size() > 0 {
 		visit(v)
 	}
 	switch {
-	case p.kind == reflect.Pointer && !v.IsNil():
+	case p.Kind == reflect.Pointer && !v.IsNil():
 		eachSlice(v.Elem(), visit)
-	case p.isOwn:
-	case p.kind == reflect.Struct:
+	case p.IsOwn:
+	case p.Kind == reflect.Struct:
 		for i := range v.NumField() {
-			eachSlice(fieldOf(v, i), visit)
+			eachSlice(schema.FieldOf(v, i), visit)
 		}
-	case p.kind == reflect.Slice || p.kind == reflect.Array:
+	case p.Kind == reflect.Slice || p.Kind == reflect.Array:
 		for i := range v.Len() {
 			eachSlice(v.Index(i), visit)
 		}
-	case p.kind == reflect.Map:
+	case p.Kind == reflect.Map:
 		keys := v.MapKeys()
 		slices.SortFunc(keys, func(a, b reflect.Value) int {
 			return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b))
 		})
 		for _, key := range keys {
-			value := addressable(v.MapIndex(key))
+			value := schema.Addressable(v.MapIndex(key))
 			eachSlice(value, visit)
 			v.SetMapIndex(key, value)
 		}
@@ -48,9 +50,9 @@ func eachSlice(v reflect.Value, visit func(reflect.Value)) {
 
 // sliceNumbers numbers the slices of a state. Those with the same memory have one number.
 func sliceNumbers(state any) (numbers []int) {
-	known := map[reference]int{}
+	known := map[trail.Reference]int{}
 	eachSlice(reflect.ValueOf(state), func(v reflect.Value) {
-		id := reference{v.Type().Elem(), v.Pointer(), v.Len()}
+		id := trail.Reference{Type: v.Type().Elem(), Address: v.Pointer(), Length: v.Len()}
 		known[id] = cmp.Or(known[id], len(known)+1)
 		numbers = append(numbers, known[id])
 	})
@@ -66,10 +68,10 @@ func stateWithSharedSlices(t *rapid.T) any {
 		if all := earlier[v.Type()]; len(all) > 0 && pick(g, true, false) {
 			v.Set(all[rapid.IntRange(0, len(all)-1).Draw(t, "")])
 		}
-		if p := planOf(v.Type()); p.elem.isBare && !p.isOwn && pick(g, false, false, true) {
+		if p := schema.PlanOf(v.Type()); p.Elem.IsBare && !p.IsOwn && pick(g, false, false, true) {
 			v.SetLen(1)
 		}
-		earlier[v.Type()] = append(earlier[v.Type()], addressable(v))
+		earlier[v.Type()] = append(earlier[v.Type()], schema.Addressable(v))
 	})
 	return state.Interface()
 }

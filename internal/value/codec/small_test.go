@@ -48,21 +48,21 @@ func compareSmallDecodings(t *testing.T, data []byte, like any) (isTaken bool) {
 		var root Root
 		root.Fill(zeroLike(like))
 		isTaken = root.Read(bytes.Clone(data))
-		want := reflect.New(root.plan.t).Elem()
+		want := reflect.New(root.Plan.Type).Elem()
 		if isTaken {
-			if err := unmarshalByPlan(data, root.plan, want, r); err != nil {
+			if err := unmarshalByPlan(data, root.Plan, want, r); err != nil {
 				t.Fatalf("%q is accepted, want %v", data, err)
 			}
 		}
 		isSame := false
-		if root.plan.plainMessage() != nil {
-			isSame = proto.Equal(root.value.Interface().(proto.Message),
+		if plainMessageOf(root.Plan) != nil {
+			isSame = proto.Equal(root.Value.Interface().(proto.Message),
 				want.Interface().(proto.Message))
 		} else {
-			isSame = isIdentical(root.value, want)
+			isSame = isIdentical(root.Value, want)
 		}
 		if !isSame {
-			t.Fatalf("%q: got %#v, want %#v", data, root.value, want)
+			t.Fatalf("%q: got %#v, want %#v", data, root.Value, want)
 		}
 	}
 	return isTaken

@@ -12,7 +12,10 @@ import (
 	_ "time/tzdata" // a state opens on a host that lacks one of its zones
 
 	"example.com/raftactor/internal/platform/descriptors"
+	"example.com/raftactor/internal/value/codec/compare"
 	"example.com/raftactor/internal/value/codec/internal/quick"
+	"example.com/raftactor/internal/value/codec/internal/syntax"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // localLayout is the format of a time in a state that is in time.Local. It has ten fractional
@@ -41,7 +44,7 @@ type extendedTime struct {
 
 func (e *encoder) time(v reflect.Value) error {
 	e.nonZeros++
-	t := *pointerTo[time.Time](v)
+	t := *schema.PointerTo[time.Time](v)
 	if e.mode == modeHash { // time.Local differs between processes
 		e.buf = append(strconv.AppendInt(e.buf, t.Unix(), 10), '.')
 		e.buf = strconv.AppendInt(e.buf, int64(t.Nanosecond()), 10)
@@ -88,7 +91,7 @@ func checkZone(t time.Time) error {
 	}
 	name := t.Location().String()
 	zone, err := loadZone(name)
-	if (zone == time.UTC || zone == time.Local) && !isSameZone(t, t.In(zone)) {
+	if (zone == time.UTC || zone == time.Local) && !compare.IsSameZone(t, t.In(zone)) {
 		return fmt.Errorf("the time zone %q has rules of its own: "+zoneRemedy, name)
 	}
 	return err
@@ -114,9 +117,9 @@ func inNamedZone(t time.Time, name string, offset int) (time.Time, error) {
 func (e *encoder) zonedTime(t time.Time) (err error) {
 	e.buf, err = t.AppendText(append(e.buf, '"'))
 	if e.write(`"`); isFixed(t) {
-		e.note(noteExact, fixedPrefix+t.Location().String())
+		e.note(syntax.NoteExact, fixedPrefix+t.Location().String())
 	} else {
-		e.note(noteExact, t.Location().String())
+		e.note(syntax.NoteExact, t.Location().String())
 	}
 	return err
 }
@@ -124,7 +127,7 @@ func (e *encoder) zonedTime(t time.Time) (err error) {
 // setZone moves the time v into the zone that text names. text is the note that zonedTime has
 // written after the time.
 func setZone(v reflect.Value, text string) (err error) {
-	t := pointerTo[time.Time](v)
+	t := schema.PointerTo[time.Time](v)
 	_, offset := t.Zone()
 	if name, isFixed := strings.CutPrefix(text, fixedPrefix); isFixed {
 		*t = t.In(fixedZone(name, offset))
@@ -136,10 +139,10 @@ func setZone(v reflect.Value, text string) (err error) {
 
 // extended writes form, a struct, as the extended form of the current value.
 func (e *encoder) extended(form any) error {
-	e.buf = append(e.buf, signStructure)
+	e.buf = append(e.buf, syntax.SignStructure)
 	v, labels := reflect.ValueOf(form).Elem(), e.labels
 	e.labels = nil // write no labels: form's temporary pointers are not really shared
-	err := e.structure(planOf(v.Type()), v)
+	err := e.structure(schema.PlanOf(v.Type()), v)
 	e.labels = labels
 	return err
 }
@@ -241,7 +244,8 @@ func (d *decoder) extendedTime(v reflect.Value) (err error) {
 	if err := d.extended(&x); err != nil {
 		return err
 	}
-	t, zone := pointerTo[time.Time](v), time.UTC
+	t := schema.PointerTo[time.Time](v)
+	var zone *time.Location
 	switch *t = time.Unix(x.Seconds, int64(x.Nanoseconds)); {
 	case x.Offset != nil:
 		zone = fixedZone(x.Zone, *x.Offset)
@@ -260,7 +264,7 @@ func (d *decoder) extendedTime(v reflect.Value) (err error) {
 // extended reads the extended form of the current value into form, a struct.
 func (d *decoder) extended(form any) error {
 	v := reflect.ValueOf(form).Elem()
-	return d.structure(planOf(v.Type()), v)
+	return d.structure(schema.PlanOf(v.Type()), v)
 }
 
 // fixZones corrects the zones of the times that a type's own method has parsed from data. Package
@@ -273,9 +277,9 @@ func (d *decoder) fixZones(v reflect.Value, data []byte) {
 	hasNote := false
 	if d.rules.isState {
 		data = bytes.Clone(data) // looking ahead may move the input
-		hasNote = d.followsAll(localNote)
+		hasNote = d.FollowsAll(localNote)
 	}
-	walkTimes(v, func(t *time.Time) bool {
+	schema.WalkTimes(v, func(t *time.Time) bool {
 		isParsed := t.Location() != time.UTC && (t.Location() == time.Local || isUnnamed(*t)) &&
 			(bytes.Contains(data, t.AppendFormat(nil, "-07:00")) ||
 				bytes.Contains(data, t.AppendFormat(nil, "-0700")))
@@ -288,19 +292,19 @@ func (d *decoder) fixZones(v reflect.Value, data []byte) {
 }
 
 // localNote follows the output of a marshal method if the times in the value are in time.Local. It
-// is a note of the kind noteExact, with the text "L".
-const localNote = string(noteExact) + " \t  \t\t  \n"
+// is a note of the kind syntax.NoteExact, with the text "L".
+const localNote = string(syntax.NoteExact) + " \t  \t\t  \n"
 
 // hasLocalTimes reports whether the times in a value must stay in time.Local when they are decoded.
 // Package time parses each time with the process's offset into time.Local. hasLocalTimes returns
 // true if the value contains times with that offset, and all of them are in time.Local.
-func hasLocalTimes(p *plan, v reflect.Value) bool {
+func hasLocalTimes(p *schema.Plan, v reflect.Value) bool {
 	local, others := 0, 0
-	if p.hasTimes {
-		walkTimes(v, func(t *time.Time) bool {
+	if p.HasTimes {
+		schema.WalkTimes(v, func(t *time.Time) bool {
 			_, offset := t.Zone()
 			switch _, localOffset := t.Local().Zone(); {
-			case t.Location() == time.UTC || offset != localOffset || isAlwaysUTC(t.Local()):
+			case t.Location() == time.UTC || offset != localOffset || compare.IsAlwaysUTC(t.Local()):
 			case t.Location() == time.Local:
 				local++
 			default:
@@ -312,20 +316,4 @@ func hasLocalTimes(p *plan, v reflect.Value) bool {
 	return local > 0 && others == 0
 }
 
-// isAlwaysUTC reports whether the zone of a time behaves as UTC does.
-func isAlwaysUTC(t time.Time) bool {
-	_, offset := t.Zone()
-	start, end := t.ZoneBounds()
-	return offset == 0 && start.IsZero() && end.IsZero()
-}
-
 func isUnnamed(t time.Time) bool { return t.Location().String() == "" }
-
-// isSameZone reports whether two times of the same instant have the same zone and offset. It does
-// not compare the rules of a zone, which an update of the database may have changed.
-func isSameZone(a, b time.Time) bool {
-	_, offsetA := a.Zone()
-	_, offsetB := b.Zone()
-	return offsetA == offsetB &&
-		(a.Location().String() == b.Location().String() || isAlwaysUTC(a) && isAlwaysUTC(b))
-}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // Types as programs have them.
@@ -160,7 +162,7 @@ var (
 	unmarshalLenient = plainSettings.UnmarshalLenient
 )
 
-func capture(state any, found func(Collection)) (*Image, error) {
+func capture(state any, found func(schema.Collection)) (*Image, error) {
 	return plainSettings.Capture(state, OriginOld, found)
 }
 

@@ -6,6 +6,10 @@ import (
 	"fmt"
 	"reflect"
 	"strconv"
+
+	"example.com/raftactor/internal/value/codec/internal/syntax"
+	"example.com/raftactor/internal/value/codec/internal/trail"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // ErrUnknownField matches the error for data that contains a field which this program does not
@@ -25,7 +29,7 @@ const (
 // unknown skips the value of an unknown field, whose name was already consumed. It returns an error
 // if dropping the value may lose data.
 func (d *decoder) unknown(name string) error {
-	if err := d.expect(':'); err != nil {
+	if err := d.Expect(':'); err != nil {
 		return err
 	}
 	found, err := d.skipChild()
@@ -56,9 +60,9 @@ func (d *decoder) surplus(index int) error {
 
 // raw consumes the next value, and returns its unparsed bytes.
 func (d *decoder) raw() ([]byte, error) {
-	start := d.hold()
+	start := d.Hold()
 	_, err := d.skip()
-	return d.held(start), err
+	return d.Held(start), err
 }
 
 // checkJSON returns an error unless data is one value of standard JSON.
@@ -68,26 +72,26 @@ func checkJSON(data []byte) error {
 	if _, err := d.skip(); err != nil {
 		return err
 	}
-	return d.end()
+	return d.End()
 }
 
 func (d *decoder) skipChild() (found content, err error) {
-	if err := d.push(step{index: -1}); err != nil {
+	if err := d.Push(trail.Step{Index: -1}); err != nil {
 		return 0, err
 	}
-	if d.isStackFull() {
+	if d.IsStackFull() {
 		found, err = d.skipOnNewStack()
 	} else {
 		found, err = d.skip()
 	}
-	if d.pop(); err != nil {
+	if d.Pop(); err != nil {
 		return 0, err
 	}
 	return d.marked(found)
 }
 
 func (d *decoder) skipOnNewStack() (found content, err error) {
-	err = onNewStack(func() (err error) {
+	err = trail.OnNewStack(func() (err error) {
 		found, err = d.skip()
 		return err
 	})
@@ -95,34 +99,35 @@ func (d *decoder) skipOnNewStack() (found content, err error) {
 }
 
 func (d *decoder) skip() (found content, err error) {
-	for d.acceptSign(signStructure) || d.acceptSign(signScalar) || d.acceptSign(signPointer) {
+	for d.acceptSign(syntax.SignStructure) || d.acceptSign(syntax.SignScalar) ||
+		d.acceptSign(syntax.SignPointer) {
 		found = hasValue
 	}
 	var inner content
 	isZero := true
-	switch d.peek() {
-	case signReference:
+	switch d.Peek() {
+	case syntax.SignReference:
 		if isZero = false; !d.rules.isState {
-			return 0, d.unexpected("a value")
+			return 0, d.Unexpected("a value")
 		}
-		d.next++
+		d.Next++
 	case '{':
 		inner, err = d.skipContainer('}')
 	case '[':
 		inner, err = d.skipContainer(']')
 	case 'n':
-		err = d.word("null")
+		err = d.Word("null")
 	case 'f':
-		err = d.word("false")
+		err = d.Word("false")
 	case 't':
-		isZero, err = false, d.word("true")
+		isZero, err = false, d.Word("true")
 	case '"':
 		var text []byte
-		text, err = d.string()
+		text, err = d.Text()
 		isZero = len(text) == 0
 	default:
 		var text []byte
-		if text, err = d.number(); err == nil {
+		if text, err = d.Number(); err == nil {
 			f, _ := strconv.ParseFloat(string(text), 64)
 			isZero = f == 0
 		}
@@ -134,14 +139,14 @@ func (d *decoder) skip() (found content, err error) {
 }
 
 func (d *decoder) skipContainer(end byte) (found content, err error) {
-	if d.next++; len(d.steps) >= d.depthMax {
-		return 0, d.tooDeep()
+	if d.Next++; len(d.Steps) >= d.DepthMax {
+		return 0, d.TooDeep()
 	}
-	if end == '}' && d.follows(end) {
+	if end == '}' && d.Follows(end) {
 		found = hasEmptyObject
 	}
 	for isFirst := true; ; isFirst = false {
-		if more, err := d.more(end, isFirst); !more {
+		if more, err := d.More(end, isFirst); !more {
 			return found, err
 		}
 		var name string
@@ -150,7 +155,7 @@ func (d *decoder) skipContainer(end byte) (found content, err error) {
 		} else if name, err = d.skipKey(); err != nil {
 			return 0, err
 		}
-		isEmpty := d.peek() == '{' && d.has(1) && d.buf[d.next+1] == '}'
+		isEmpty := d.Peek() == '{' && d.Has(1) && d.Buf[d.Next+1] == '}'
 		inner, err := d.skipChild()
 		if err != nil {
 			return 0, err
@@ -168,10 +173,10 @@ func (d *decoder) skipContainer(end byte) (found content, err error) {
 // and otherwise "".
 func (d *decoder) skipKey() (name string, err error) {
 	var text []byte
-	if d.acceptSign(signStructure) {
+	if d.acceptSign(syntax.SignStructure) {
 		_, err = d.skipChild()
 	} else {
-		text, err = d.string()
+		text, err = d.Text()
 	}
 	if err != nil {
 		return "", err
@@ -179,17 +184,17 @@ func (d *decoder) skipKey() (name string, err error) {
 	if d.skippedNames != nil {
 		name = string(text)
 	}
-	return name, d.expect(':')
+	return name, d.Expect(':')
 }
 
 // computed decodes a type that has MarshalJSON but no unmarshal method, by its fields. MarshalJSON
 // may have added JSON members that it computes from the fields. These members do not count as
 // unknown fields if marshaling the decoded value produces them again.
-func (d *decoder) computed(p *plan, v reflect.Value) error {
-	start := d.hold()
+func (d *decoder) computed(p *schema.Plan, v reflect.Value) error {
+	start := d.Hold()
 	d.isTolerant = true
 	err := d.structure(p, v)
-	data, unknown := d.held(start), d.tolerated
+	data, unknown := d.Held(start), d.tolerated
 	if d.isTolerant, d.tolerated = false, nil; err != nil || unknown == nil {
 		return err
 	}

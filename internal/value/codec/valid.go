@@ -3,6 +3,8 @@ package codec
 import (
 	"hash/maphash"
 	"sync/atomic"
+
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // The leader checks each command by decoding it. But a command that a fast path has encoded is
@@ -20,7 +22,7 @@ var (
 
 // rememberValid records that UnmarshalProposed accepts data for the type p, as a value that is not
 // nil. It ignores a small command, which is checked as quickly as it is looked up.
-func rememberValid(p *plan, data []byte) {
+func rememberValid(p *schema.Plan, data []byte) {
 	if len(data) > smallBytesMax {
 		cell, hash := validCell(p, data)
 		cell.Store(hash)
@@ -28,7 +30,7 @@ func rememberValid(p *plan, data []byte) {
 }
 
 // isKnownValid reports whether the cache still contains a command.
-func isKnownValid(p *plan, data []byte) bool {
+func isKnownValid(p *schema.Plan, data []byte) bool {
 	if len(data) <= smallBytesMax {
 		return false
 	}
@@ -36,7 +38,7 @@ func isKnownValid(p *plan, data []byte) bool {
 	return cell.Load() == hash
 }
 
-func validCell(p *plan, data []byte) (_ *atomic.Uint64, hash uint64) {
+func validCell(p *schema.Plan, data []byte) (_ *atomic.Uint64, hash uint64) {
 	hash = maphash.Bytes(validSeed, data) ^ maphash.Comparable(validSeed, p)
 	return &validCommands[hash%uint64(len(validCommands))], hash
 }

@@ -5,6 +5,8 @@ import (
 	"reflect"
 
 	"example.com/raftactor/internal/value/codec/internal/quick"
+	"example.com/raftactor/internal/value/codec/internal/syntax"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A program accepts an unknown field only if it is zero, but JSON does not always show whether a
@@ -37,18 +39,19 @@ func (e *encoder) markZero(nonZeros int) {
 }
 
 // hidesZero reports whether the JSON of this type fails to show whether a value is zero.
-func (p *plan) hidesZero() bool {
-	return p.isOwn && p.form != formMessage || p.kind == reflect.Array || p.form == formNumber
+func hidesZero(p *schema.Plan) bool {
+	return p.IsOwn && p.Form != schema.FormMessage || p.Kind == reflect.Array ||
+		p.Form == schema.FormNumber
 }
 
 // markedValue encodes a field whose JSON does not show whether it is zero, and adds the mark.
-func (e *encoder) markedValue(p *plan, v reflect.Value) error {
+func (e *encoder) markedValue(p *schema.Plan, v reflect.Value) error {
 	start, flushed, nonZeros := len(e.buf), e.flushed, e.nonZeros
 	if err := e.value(p, v); err != nil {
 		return err
 	}
 	// Also compare the encodings: a decoded zero, such as a decimal 0, need not be Go's zero value.
-	if v.IsZero() || p.isOwn && e.flushed == flushed && bytes.Equal(e.buf[start:], p.ownZero()) {
+	if v.IsZero() || p.IsOwn && e.flushed == flushed && bytes.Equal(e.buf[start:], ownZeroOf(p)) {
 		e.markZero(nonZeros)
 	} else if e.mode == modeCommand || e.keepsUnknown {
 		e.markIfZero(nonZeros)
@@ -69,20 +72,24 @@ func (e *encoder) takesForZero(own []byte) bool {
 	return err == nil && found&stateRules.rejects == 0
 }
 
-// encodeOwnZero returns the own encoding of the zero value, or nil if it has none.
-func (p *plan) encodeOwnZero() []byte {
-	data, err := appendOwn(nil, p, reflect.New(p.t).Elem(), false)
-	if err != nil {
-		return nil
-	}
-	return data
+var ownZeros = schema.NewCache[[]byte]()
+
+// ownZeroOf returns the own encoding of the zero value, or nil if it has none.
+func ownZeroOf(p *schema.Plan) []byte {
+	return ownZeros.Of(p, func(p *schema.Plan) []byte {
+		data, err := appendOwn(nil, p, reflect.New(p.Type).Elem(), false)
+		if err != nil {
+			return nil
+		}
+		return data
+	})
 }
 
 // empty writes a JSON object without members for a Go zero value. In a field of a command or a
 // state, it writes "{ }". The space tells a program that lacks the field that the value is really
 // zero: a plain {} may also be a pointer to an empty struct, or an element of a set.
 func (e *encoder) empty() {
-	if e.marks() && e.isAtField() {
+	if e.marks() && e.IsAtField() {
 		e.write("{ }")
 	} else {
 		e.write("{}")
@@ -92,11 +99,11 @@ func (e *encoder) empty() {
 // marked consumes any note after a skipped value. It returns found, corrected by the white space
 // that may follow the value: mark means nonzero, and zeroMark means zero.
 func (d *decoder) marked(found content) (content, error) {
-	_, err := d.note(noteExact)
+	_, err := d.note(syntax.NoteExact)
 	switch {
-	case d.follows(mark):
+	case d.Follows(mark):
 		found |= hasValue
-	case d.followsAll(zeroMark):
+	case d.FollowsAll(zeroMark):
 		found = 0
 	}
 	return found, err

@@ -7,9 +7,10 @@ import (
 	"testing"
 
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
-func attachNothing(codec.Collection) {}
+func attachNothing(schema.Collection) {}
 
 func check(t *testing.T, err error) {
 	t.Helper()

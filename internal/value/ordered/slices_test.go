@@ -6,12 +6,13 @@ import (
 	"testing"
 
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 type board struct{ Scores, Shown []int }
 
 type boards struct {
-	codec.Slot[Tree[int, board], *Tree[int, board]]
+	schema.Slot[Tree[int, board], *Tree[int, board]]
 }
 
 type league struct {
@@ -19,7 +20,7 @@ type league struct {
 	Top    []int
 }
 
-func (l *league) tree() *Tree[int, board] { return *codec.In(&l.Boards.Slot) }
+func (l *league) tree() *Tree[int, board] { return *schema.In(&l.Boards.Slot) }
 
 func (l *league) board(key int) board {
 	b, _ := l.tree().Get(key)
@@ -29,7 +30,7 @@ func (l *league) board(key int) board {
 // newLeague returns a league whose boards from 10 on share a constant.
 func newLeague(size int) *league {
 	l, constant := new(league), []int{7}
-	*codec.In(&l.Boards.Slot) = new(Tree[int, board])
+	*schema.In(&l.Boards.Slot) = new(Tree[int, board])
 	for key := range size {
 		if key < 10 {
 			l.tree().Set(key, board{Scores: []int{0}})

@@ -6,10 +6,11 @@ import (
 	"testing"
 
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 type accounts struct {
-	codec.Slot[Tree[int, *account], *Tree[int, *account]]
+	schema.Slot[Tree[int, *account], *Tree[int, *account]]
 }
 
 type account struct {
@@ -23,7 +24,7 @@ type bank struct {
 	Balance  *int
 }
 
-func (b *bank) tree() *Tree[int, *account] { return *codec.In(&b.Accounts.Slot) }
+func (b *bank) tree() *Tree[int, *account] { return *schema.In(&b.Accounts.Slot) }
 
 func (b *bank) account(key int) *account {
 	a, _ := b.tree().Get(key)
@@ -37,7 +38,7 @@ func (b *bank) sharesTagsWith(key int) bool {
 
 func newBank(size int) *bank {
 	b := new(bank)
-	*codec.In(&b.Accounts.Slot) = new(Tree[int, *account])
+	*schema.In(&b.Accounts.Slot) = new(Tree[int, *account])
 	for key := range size {
 		b.tree().Set(key, &account{Tags: map[string]int{"a": 1}})
 	}
@@ -46,7 +47,7 @@ func newBank(size int) *bank {
 
 // restoredCopy takes a snapshot as a member does, and restores it.
 func (b *bank) restoredCopy() (*bank, error) {
-	image, err := codec.Settings{}.Capture(b, codec.OriginNew, func(codec.Collection) {})
+	image, err := codec.Settings{}.Capture(b, codec.OriginNew, func(schema.Collection) {})
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +103,7 @@ func TestSharingThatBeginsAfterASnapshotIsKeptByAllLaterOnes(t *testing.T) {
 			if round == 1 {
 				c.share(b)
 			}
-			if _, err := codec.Hash(b, func(codec.Collection) {})(); err != nil {
+			if _, err := codec.Hash(b, func(schema.Collection) {})(); err != nil {
 				t.Fatal(err)
 			}
 			if got, err := b.restoredCopy(); err != nil || c.isShared(got) != (round > 0) {
@@ -119,7 +120,7 @@ func TestAPointerIntoAnEntryFailsEachLaterSnapshot(t *testing.T) {
 	}
 	b.Balance = &b.account(1).Balance
 	for round := range 2 {
-		if _, err := codec.Hash(b, func(codec.Collection) {})(); err != nil {
+		if _, err := codec.Hash(b, func(schema.Collection) {})(); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := b.restoredCopy(); err == nil {
@@ -140,7 +141,7 @@ func BenchmarkPause(b *testing.B) {
 					state.account(key*(1_000_000/touched)).Balance++
 				}
 				b.StartTimer()
-				image, err := codec.Settings{}.Capture(state, codec.OriginNew, func(codec.Collection) {})
+				image, err := codec.Settings{}.Capture(state, codec.OriginNew, func(schema.Collection) {})
 				if err != nil {
 					b.Fatal(err)
 				}

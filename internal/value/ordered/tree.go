@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"example.com/raftactor/internal/platform/btree"
-	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/clone"
 )
 
 // A Tree is an ordered map. The zero value is empty, and so is a nil Tree for all reads.
@@ -67,7 +67,7 @@ func (t *Tree[K, V]) Set(key K, value V) {
 		panic("raftactor: NaN as a key of a Map")
 	}
 	if t.changes == 0 {
-		t.hasReferences = codec.HasReferences[V]()
+		t.hasReferences = clone.HasReferences[V]()
 	}
 	t.items.Set(key, value)
 	t.touch(key)
@@ -181,18 +181,18 @@ func (t *Tree[K, V]) Attach(a *Access) {
 	}
 }
 
-// Types implements [codec.Collection].
+// Types implements [schema.Collection].
 func (*Tree[K, V]) Types() (key, value reflect.Type) {
 	return reflect.TypeFor[K](), reflect.TypeFor[V]()
 }
 
-// IsEmpty implements [codec.Collection].
+// IsEmpty implements [schema.Collection].
 func (t *Tree[K, V]) IsEmpty() bool { return t.items.Len() == 0 }
 
-// Observe implements [codec.Collection].
+// Observe implements [schema.Collection].
 func (t *Tree[K, V]) Observe() { t.recordRead(everything[K]()) }
 
-// Entries implements [codec.Collection].
+// Entries implements [schema.Collection].
 func (t *Tree[K, V]) Entries(yield func(key, value reflect.Value) bool) {
 	t.items.Ascend(nil, reflected[K, V](yield))
 }
@@ -211,7 +211,7 @@ func reflected[K cmp.Ordered, V any](yield func(key, value reflect.Value) bool) 
 	}
 }
 
-// Insert implements [codec.Collection].
+// Insert implements [schema.Collection].
 func (t *Tree[K, V]) Insert(key, value reflect.Value) {
 	k, _ := reflect.TypeAssert[K](key)
 	v, _ := reflect.TypeAssert[V](value)

@@ -13,9 +13,11 @@ import (
 	"pgregory.net/rapid"
 
 	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/clone"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
-func contents(c codec.Collection) map[int]int {
+func contents(c schema.Collection) map[int]int {
 	all := map[int]int{}
 	c.Entries(func(key, value reflect.Value) bool {
 		all[int(key.Int())] = int(value.Elem().Int())
@@ -28,7 +30,7 @@ func contents(c codec.Collection) map[int]int {
 func TestViewsNeverChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type view struct {
-			frozen  codec.Collection
+			frozen  schema.Collection
 			release func()
 			want    map[int]int
 		}
@@ -91,9 +93,9 @@ func TestViewsNeverChange(t *testing.T) {
 			},
 			"clone": func(*rapid.T) {
 				var holder struct{ intSlot }
-				*codec.In(&holder.intSlot) = tree
-				clone := codec.Clone(holder)
-				views = append(views, view{*codec.In(&clone.intSlot), func() {}, maps.Clone(model)})
+				*schema.In(&holder.intSlot) = tree
+				clone := clone.Of(holder)
+				views = append(views, view{*schema.In(&clone.intSlot), func() {}, maps.Clone(model)})
 			},
 			"release": func(*rapid.T) {
 				if len(views) > 0 {
@@ -124,9 +126,9 @@ func TestReadersDoNotWriteToAFrozenTree(t *testing.T) {
 }
 
 type (
-	intSlot   = codec.Slot[Tree[int, *int], *Tree[int, *int]]
+	intSlot   = schema.Slot[Tree[int, *int], *Tree[int, *int]]
 	table     struct{ intSlot }
-	tableSlot = codec.Slot[Tree[int, table], *Tree[int, table]]
+	tableSlot = schema.Slot[Tree[int, table], *Tree[int, table]]
 )
 
 // A view that saves its entries gets each before a writer does, and the writer keeps the original.
@@ -154,10 +156,11 @@ func TestAViewDoesNotTouchTheWatchersOfATreeWithinIt(t *testing.T) {
 	var inner table
 	var outer struct{ tableSlot }
 	access, reader := new(Access), newReader()
-	*codec.In(&inner.intSlot), *codec.In(&outer.tableSlot) = new(Tree[int, *int]), new(Tree[int, table])
-	(*codec.In(&inner.intSlot)).Set(1, new(1))
-	(*codec.In(&inner.intSlot)).Attach(access)
-	(*codec.In(&outer.tableSlot)).Set(1, inner)
+	*schema.In(&inner.intSlot), *schema.In(&outer.tableSlot) = new(Tree[int, *int]),
+		new(Tree[int, table])
+	(*schema.In(&inner.intSlot)).Set(1, new(1))
+	(*schema.In(&inner.intSlot)).Attach(access)
+	(*schema.In(&outer.tableSlot)).Set(1, inner)
 	image, err := codec.Settings{}.Capture(&outer, codec.OriginNew, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -5,7 +5,8 @@ import (
 	"reflect"
 	"slices"
 
-	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/clone"
+	"example.com/raftactor/internal/value/codec/schema"
 )
 
 // A view is a frozen copy of a tree.
@@ -16,10 +17,10 @@ type view[K cmp.Ordered, V any] struct {
 	save func(key, value reflect.Value)
 }
 
-// Freeze implements [codec.Collection]. The caller must hold the owner's write lock.
+// Freeze implements [schema.Collection]. The caller must hold the owner's write lock.
 func (t *Tree[K, V]) Freeze(
 	save func(key, value reflect.Value),
-) (frozen codec.Collection, release func()) {
+) (frozen schema.Collection, release func()) {
 	v := &view[K, V]{frozen: t.shallowCopy(), save: save}
 	t.owned = map[K]struct{}{}
 	t.changeViews(func(views []*view[K, V]) []*view[K, V] { return append(views, v) })
@@ -57,7 +58,7 @@ func (t *Tree[K, V]) takeFromViews(key K, value V) V {
 		return value
 	}
 	if (*views)[0].save == nil { // either all views have a save function, or none
-		value = codec.Clone(value)
+		value = clone.Of(value)
 		t.Set(key, value)
 		return value
 	}
@@ -70,8 +71,8 @@ func (t *Tree[K, V]) takeFromViews(key K, value V) V {
 	return value
 }
 
-// Copy implements [codec.Collection].
-func (t *Tree[K, V]) Copy() codec.Collection { return t.shallowCopy() }
+// Copy implements [schema.Collection].
+func (t *Tree[K, V]) Copy() schema.Collection { return t.shallowCopy() }
 
 // shallowCopy returns a tree that shares the nodes until one of the two writes to them.
 func (t *Tree[K, V]) shallowCopy() *Tree[K, V] {

@@ -7,7 +7,8 @@ import (
 	"sync/atomic"
 
 	"example.com/raftactor/internal/platform/locks"
-	"example.com/raftactor/internal/value/codec"
+	"example.com/raftactor/internal/value/codec/alias"
+	"example.com/raftactor/internal/value/codec/schema"
 	"example.com/raftactor/internal/value/ordered"
 )
 
@@ -35,7 +36,7 @@ var errInterrupted = errors.New("apply has not returned")
 func New(state any) *Guard {
 	t := reflect.TypeOf(state).Elem()
 	s := shapeOf(t)
-	s.isFlat = s.isFlat && !codec.HasLinkedCollections(t)
+	s.isFlat = s.isFlat && !alias.HasLinkedCollections(t)
 	return &Guard{shape: s, state: state}
 }
 
@@ -116,12 +117,12 @@ func (g *Guard) Refill(state any, fill func() error) error {
 // Freeze calls capture with exclusive access, so that it can take copy-on-write views of the
 // state's Maps. capture must first pass each Map to attach. The Map then knows whether a write is
 // running, and copies values only for the writer.
-func (g *Guard) Freeze(capture func(state any, attach func(codec.Collection))) error {
+func (g *Guard) Freeze(capture func(state any, attach func(schema.Collection))) error {
 	defer g.timeHoldUp().Stop()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.failure == nil {
-		capture(g.state, func(c codec.Collection) { c.(ordered.Attacher).Attach(&g.access) })
+		capture(g.state, func(c schema.Collection) { c.(ordered.Attacher).Attach(&g.access) })
 	}
 	return g.failure
 }

@@ -1,0 +1,2 @@
+// Package syntax reads the tokens of the default encoding: JSON, with signs and notes.
+package syntax
