@@ -135,8 +135,9 @@ func (l *labels) needsSecondPass() bool { return len(l.shared) > 0 || l.hasProbe
 func (e *encoder) scan(encode func(*encoder) error) {
 	first := e.sibling()
 	defer first.release()
-	first.sink, first.isInMap = io.Discard, e.isInMap
+	first.sink, first.isInMap, first.slices = io.Discard, e.isInMap, e.slices
 	_ = e.labels.firstPass(first, encode)
+	e.slices = first.slices // the pass has numbered them
 }
 
 // mayShare reports whether a value may contain the same pointer or map twice, judging by its type.
