@@ -93,7 +93,7 @@ func (pl *partitionLeader) dropVoidWork(g *grain) {
 
 // nextCall returns the index of the first call that may run, or -1.
 func (pl *partitionLeader) nextCall(g *grain) int {
-	return slices.IndexFunc(g.calls, pl.handover.allows)
+	return slices.IndexFunc(g.calls, pl.allows)
 }
 
 func (pl *partitionLeader) mayTakeLetter(g *grain) bool {
@@ -163,7 +163,7 @@ func (pl *partitionLeader) commitTurn(t *turn) {
 	case t.call != nil:
 		pl.finishCall(t.call, &wire.Outcome{Response: t.response}, len(t.writes) > 0)
 		pl.measureCall(t)
-		pl.extendFollowUps(t.grain)
+		pl.recordCall(t)
 	case t.key != "": // dequeue first, because the turn may set this reminder again
 		pl.pending.Dequeue(t.key)
 		pl.repeat(t)

@@ -24,22 +24,26 @@ import (
 // The callers retry the held calls at the next leader. The handover does not wait for a turn that
 // began more than Config.Patience ago, nor for that turn's callbacks.
 //
+// Step 2 lasts at most holdMax, because callers wait. If turns are still running then, the handover
+// returns to step 1: it runs the held calls, waits for the slow turns, and tries again. The
+// partitions of a process return together, or the calls that one of them lets run would keep the
+// others busy in turn.
+//
+// If slow calls keep coming, no attempt succeeds. A handover that is overdue therefore begins only
+// the calls that cannot wait (see defers). After 2.5 times Patience, it gives up the running turns.
+//
 // A running turn may itself wait for a call. That call is marked (package chain), and is not held.
-// But the mark is missing in two cases, so the leader periodically releases held calls:
-//
-//   - The turn calls through a pool of goroutines. For this case, the leader releases the calls
-//     from processes that are preparing a handover.
-//   - The turn calls a grain that is already waiting for a held call. For this case, the leader
-//     releases the calls from all turns, but only once step 2 has taken longer than step 1. Step 1
-//     held no calls, so it shows how long the turns take when nothing blocks them.
-//
-// Released calls start new turns, so the interval between releases doubles, until it is long enough
-// for all turns to end.
+// The mark is missing if the turn calls through a pool of goroutines, so step 2 begins with a few
+// releases of the calls from processes that are preparing a handover. It is also missing if the
+// turn calls a grain that is already waiting for a held call. That attempt fails, and the grain
+// marks its calls in the next one (recordDelay).
 
 const (
 	// stopPause is the interval at which Service.Stop polls the handover.
 	stopPause = 5 * time.Millisecond
-	// firstRelease is the time after which held calls are first released.
+	// holdMax leaves a call half of Proto.Cluster's default timeout.
+	holdMax = 2500 * time.Millisecond
+	// firstRelease is the time after which step 2 first releases calls.
 	firstRelease = 100 * time.Millisecond
 	// followUpTime is how long follow-ups (a grain's own messages, see own.go) may still run after the
 	// last call from step 1 has ended. Callers wait meanwhile, so it is far below their usual timeout.
@@ -48,14 +52,17 @@ const (
 
 // A handover tracks a leader's progress through the three steps. The leader's lock guards it.
 type handover struct {
-	// lasting is canceled when the handover ends, because the leader resumes its work or stops.
-	lasting context.Context
-	end     context.CancelFunc
-	// lastTurn is the number of the last turn that began before step 1. From step 2 on, it is the
-	// last turn that began before step 2.
-	lastTurn uint32
-	// since, heldSince and quietSince are the beginnings of the three steps, or zero.
+	// since is the beginning of the first attempt. heldSince and quietSince are the beginnings of
+	// steps 2 and 3, or zero.
 	since, heldSince, quietSince time.Time
+	// returnedAt is the time of the last return to step 1, and heldUntil that of the next one.
+	returnedAt, heldUntil time.Time
+	// holding is canceled when step 2 or 3 ends, and is nil in step 1.
+	holding context.Context
+	endHold context.CancelFunc
+	// lastTurn is the number of the last turn that began before the first attempt. In steps 2 and 3,
+	// it is the last turn that began before step 2.
+	lastTurn uint32
 	// followUpsUntil is the time from which follow-ups are held, or zero in the first step.
 	followUpsUntil time.Time
 	// extensions contains a later deadline for the follow-ups of each grain that has run a call in
@@ -63,15 +70,46 @@ type handover struct {
 	extensions map[*grain]time.Time
 	// releasedAfter is the time from heldSince to the last release.
 	releasedAfter time.Duration
-	isCommitted   bool
+	// isAlwaysSlow is true for each kind whose calls during this handover have all outlasted a hold.
+	isAlwaysSlow map[string]bool
+	isCommitted  bool
 }
 
 // holdsCalls reports whether the second step has begun. h may be nil.
 func (h *handover) holdsCalls() bool { return h != nil && !h.heldSince.IsZero() }
 
-// allows reports whether a call may have its turn. h may be nil.
-func (h *handover) allows(c *call) bool {
-	return !h.holdsCalls() || h.quietSince.IsZero() && (c.isReleased || c.isMarked())
+// holdTime returns the longest duration of step 2.
+func (s *Service) holdTime() time.Duration { return min(holdMax, s.Patience/4) }
+
+// nextReturn returns the time at which the partitions of this process that are in step 2 return to
+// step 1.
+func (s *Service) nextReturn() time.Time {
+	for {
+		next := s.returnAt.Load()
+		if next != nil && time.Until(*next) > 0 {
+			return *next
+		}
+		s.returnAt.CompareAndSwap(next, new(time.Now().Add(s.holdTime())))
+	}
+}
+
+// allows reports whether a call may have its turn.
+func (pl *partitionLeader) allows(c *call) bool {
+	h := pl.handover
+	return h == nil ||
+		h.quietSince.IsZero() && (c.isMarked() || (!h.holdsCalls() || c.isReleased) && !pl.defers(c))
+}
+
+// isOverdue reports whether the handover has only as much time left as a new turn may need.
+func (pl *partitionLeader) isOverdue() bool {
+	return time.Since(pl.handover.since) > 5*pl.service.Patience/4
+}
+
+// defers reports whether an overdue handover leaves a call to the next leader. It does so while the
+// caller has the time to wait for a further attempt, or if the call would only spoil that attempt.
+func (pl *partitionLeader) defers(c *call) bool {
+	return pl.isOverdue() &&
+		(pl.timeLeft(c) > 2*holdMax || pl.handover.isAlwaysSlow[receiverOf(c.Letter).Kind])
 }
 
 // allowsFollowUps reports whether a follow-up of a grain may have its turn. h may be nil.
@@ -89,11 +127,19 @@ func (pl *partitionLeader) followUpDeadline() time.Time {
 	return time.Now().Add(min(followUpTime, pl.service.Patience/2))
 }
 
-// extendFollowUps extends the follow-up deadline of a grain that has run a call in step 2. Other
-// grains get no extension, or a timer whose turns make calls would prolong the step forever.
-func (pl *partitionLeader) extendFollowUps(g *grain) {
-	if pl.handover.holdsCalls() {
-		pl.handover.extensions[g] = pl.followUpDeadline()
+// recordCall is called at the end of a call's turn. In step 2, it extends the follow-up deadline of
+// the call's grain. Other grains get no extension, or a timer whose turns make calls would prolong
+// the step forever.
+func (pl *partitionLeader) recordCall(t *turn) {
+	h := pl.handover
+	if h == nil {
+		return
+	}
+	if h.holdsCalls() {
+		h.extensions[t.grain] = pl.followUpDeadline()
+	}
+	if wasSlow, isKnown := h.isAlwaysSlow[t.grain.Kind]; !t.call.isMarked() && (wasSlow || !isKnown) {
+		h.isAlwaysSlow[t.grain.Kind] = pl.isSlow(t)
 	}
 }
 
@@ -181,31 +227,32 @@ func (pl *partitionLeader) continueHandover() bool {
 		return true
 	}
 	if pl.handover == nil {
-		lasting, end := context.WithCancel(context.Background())
 		pl.handover = &handover{
-			lasting: lasting, end: end, lastTurn: pl.lastTurn, since: time.Now(),
-			extensions: map[*grain]time.Time{},
+			lastTurn: pl.lastTurn, since: time.Now(), isAlwaysSlow: map[string]bool{},
 		}
 		pl.service.Chains.Handovers.Add(1)
 		pl.service.Chains.InFirstStep.Add(1)
 		pl.pending.ClearBegan() // a planned handover must not count as a crash
 	}
 	h := pl.handover
-	if h.heldSince.IsZero() {
-		if pl.hasWorkThrough(h.lastTurn) {
+	lastAttempt := h.since.Add(5*pl.service.Patience/2 - pl.service.holdTime())
+	if !h.holdsCalls() {
+		if time.Now().Before(lastAttempt) && pl.continueFirstStep() {
 			return false
 		}
-		h.heldSince, h.lastTurn = time.Now(), pl.lastTurn
-		pl.service.Chains.InFirstStep.Add(-1)
+		pl.beginHold(lastAttempt)
 	}
 	if h.quietSince.IsZero() {
 		if h.followUpsUntil.IsZero() || pl.hasCallThrough(h.lastTurn) {
 			h.followUpsUntil = pl.followUpDeadline()
 		}
-		// The wait is limited, because nested calls from other partitions could keep this partition
-		// busy forever.
-		if pl.hasWorkThrough(pl.lastTurn) && time.Since(h.heldSince) < 3*pl.service.Patience/2 {
-			pl.releaseCalls()
+		switch {
+		case !pl.hasWorkThrough(pl.lastTurn):
+		case time.Now().Before(h.heldUntil):
+			pl.releaseCallsOfPools()
+			return false
+		case h.heldSince.Before(lastAttempt):
+			pl.returnToFirstStep()
 			return false
 		}
 		h.quietSince, h.isCommitted = time.Now(), pl.pending.IsEmpty()
@@ -220,28 +267,74 @@ func (pl *partitionLeader) continueHandover() bool {
 	return h.isCommitted || time.Since(h.quietSince) >= pl.service.Patience/3
 }
 
-// releaseCalls releases the held calls that a turn may be waiting for, if a release is due. The
-// last release is at half of Patience, so that the released turns still get a full Patience before
-// step 2 times out.
-func (pl *partitionLeader) releaseCalls() {
+// continueFirstStep reports whether step 1 has to go on.
+func (pl *partitionLeader) continueFirstStep() bool {
+	h := pl.handover
+	if pl.isOverdue() { // a deferred call may have run short of time
+		pl.scheduleCalls()
+	}
+	for _, t := range pl.turns {
+		if pl.isSlow(t) && pl.isAwaited(t, pl.lastTurn) {
+			return true
+		}
+	}
+	if h.returnedAt.IsZero() {
+		return pl.hasWorkThrough(h.lastTurn)
+	}
+	// Let the backlog drain, so that no call waits for two attempts.
+	return time.Since(h.returnedAt) < pl.service.holdTime()/2
+}
+
+// beginHold begins step 2. An attempt from the time lastAttempt on gets its whole time.
+func (pl *partitionLeader) beginHold(lastAttempt time.Time) {
+	h := pl.handover
+	h.heldSince, h.heldUntil, h.lastTurn = time.Now(), pl.service.nextReturn(), pl.lastTurn
+	if !h.heldSince.Before(lastAttempt) {
+		h.heldUntil = h.heldSince.Add(pl.service.holdTime())
+	}
+	h.holding, h.endHold = context.WithCancel(context.Background())
+	h.followUpsUntil, h.extensions, h.releasedAfter = time.Time{}, map[*grain]time.Time{}, 0
+	pl.service.Chains.InFirstStep.Add(-1)
+}
+
+// returnToFirstStep ends an attempt that has failed. The held calls run even if the next attempt
+// begins before their grains have time for them.
+func (pl *partitionLeader) returnToFirstStep() {
+	h := pl.handover
+	h.endHold()
+	h.heldSince, h.returnedAt, h.holding = time.Time{}, h.heldUntil, nil
+	pl.service.Chains.InFirstStep.Add(1)
+	for _, c := range pl.calls {
+		c.isReleased = true
+	}
+	pl.scheduleCalls()
+}
+
+// releaseCallsOfPools releases the held calls that a turn may have made through a pool of
+// goroutines, if a release is due. Released calls start new turns, so the interval doubles, and the
+// second half of step 2 has no release.
+func (pl *partitionLeader) releaseCallsOfPools() {
 	h := pl.handover
 	held := time.Since(h.heldSince)
-	last := pl.service.Patience / 2
-	if held < min(2*h.releasedAfter+firstRelease, last) || h.releasedAfter >= last {
+	if held < 2*h.releasedAfter+firstRelease || held > pl.service.holdTime()/2 {
 		return
 	}
 	h.releasedAfter = held
-	// The last release skips calls from unmarked turns. They may start further call chains, which
-	// could need a later release.
-	isOverdue := held > min(h.heldSince.Sub(h.since), last/2) && held < last
 	for _, c := range pl.calls {
-		mayBeAwaited := c.origin == wire.Call_YIELDING_PROCESS ||
-			c.origin == wire.Call_OTHER_TURN && isOverdue
-		if mayBeAwaited && !c.isReleased {
-			c.isReleased = true
-			pl.schedule(pl.grain(receiverOf(c.Letter)))
-		}
+		c.isReleased = c.isReleased || c.origin == wire.Call_YIELDING_PROCESS
 	}
+	pl.scheduleCalls()
+}
+
+func (pl *partitionLeader) scheduleCalls() {
+	for _, c := range pl.calls {
+		pl.schedule(pl.grain(receiverOf(c.Letter)))
+	}
+}
+
+// isSlow reports whether a turn has run for longer than step 2 could wait.
+func (pl *partitionLeader) isSlow(t *turn) bool {
+	return time.Since(t.began) >= pl.service.holdTime()
 }
 
 // hasWorkThrough reports whether the handover still has to wait for a turn with a number up to
@@ -281,10 +374,11 @@ func (pl *partitionLeader) endHandover() {
 	if pl.handover == nil {
 		return
 	}
-	if !pl.handover.holdsCalls() {
+	if pl.handover.holdsCalls() {
+		pl.handover.endHold()
+	} else {
 		pl.service.Chains.InFirstStep.Add(-1)
 	}
 	pl.service.Chains.Handovers.Add(-1)
-	pl.handover.end()
 	pl.handover = nil
 }

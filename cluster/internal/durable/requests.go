@@ -119,7 +119,7 @@ func (c *Call) fill(request *wire.Request, partition *clock) (mayRun bool) {
 			c.deadline = now + uint64(left+deadlineMargin)
 		}
 	}
-	if isRepeated && c.origin == wire.Call_ORIGIN_UNSPECIFIED { // a handover may hold the call
+	if isRepeated && c.origin == wire.Call_ORIGIN_UNSPECIFIED { // for a leader of release 0.12
 		c.origin = chain.TurnOnStack()
 	}
 	request.Body = &wire.Request_Call{Call: &wire.Call{

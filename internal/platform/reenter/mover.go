@@ -8,7 +8,7 @@ import "context"
 // it cannot tell apart. This package therefore calls these methods, in the actor's turns.
 type Mover interface {
 	// Handover returns nil unless a handover is holding back the messages of subscriptions. The
-	// context ends with the handover.
+	// context ends when the handover stops doing so.
 	Handover() context.Context
 	// ExpectCallback announces a callback. done is called once, on any goroutine: when the callback
 	// has run, or when its instance has ended.

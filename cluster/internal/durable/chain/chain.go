@@ -15,8 +15,7 @@
 // a call inspects its stack only when it is retried, usually after a second.
 //
 // An ordinary grain's turn is not marked if it began before the handover. Its calls are held until
-// the handover releases the calls of unmarked turns (handover.go in package durable). That takes
-// longer if the called partition has just had a slow turn.
+// that attempt of the handover ends (handover.go in package durable).
 package chain
 
 import (
