@@ -22,9 +22,9 @@ import (
 //   - begins with a small queue for each peer, instead of 16 MB.
 //
 // Pass Prepare last, or call it with the finished configuration before remote.NewRemote, because
-// remote.WithDialOptions and remote.WithServerOptions replace all earlier options. Your own
-// settings still prevail. Prepare also adds a kind, by which the library recognizes the
-// configuration.
+// in most versions, remote.WithDialOptions and remote.WithServerOptions replace all earlier
+// options. Your own settings still prevail. Prepare also adds a kind, by which the library
+// recognizes the configuration.
 //
 // The time limits have a price. A network that is cut for about 8 s ends a connection: its waiting
 // messages are lost, and watchers get Terminated. A peer that reads nothing for 10 s while its

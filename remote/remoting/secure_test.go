@@ -25,9 +25,11 @@ func asIfStarted(config *remote.Config) (*actor.ActorSystem, *remote.Remote) {
 
 func TestNewRefusesARemotingWithoutPrepare(t *testing.T) {
 	for name, options := range map[string][]remote.ConfigOption{
-		"no option":               nil,
-		"replaced server options": {remoting.Prepare, remote.WithServerOptions()},
-		"replaced dial options":   {remoting.Prepare, remote.WithDialOptions()},
+		"no option": nil,
+		"replaced server options": {
+			remoting.Prepare, func(c *remote.Config) { c.ServerOptions = nil },
+		},
+		"replaced dial options": {remoting.Prepare, func(c *remote.Config) { c.DialOptions = nil }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			system, r := asIfStarted(remote.Configure("127.0.0.1", 7001, options...))
