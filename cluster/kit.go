@@ -34,7 +34,10 @@ func (p *Provider) adaptToKit() {
 	}
 	// Listening on a real port would stop the fake time forever. A test that calls StartMember by
 	// mistake panics on this invalid port instead of hanging.
-	p.cluster.Config.RemoteConfig = remote.Configure("127.0.0.1", -1)
+	if p.cluster.Remote == nil { // newer versions have created it, with the program's configuration
+		p.cluster.Config.RemoteConfig = remote.Configure("127.0.0.1", 0)
+	}
+	p.cluster.Config.RemoteConfig.Port = -1
 }
 
 // Unwrap lets package raftclustertest get the provider from the cluster's configuration. abort ends

@@ -43,7 +43,7 @@ func Durable(kinds ...*cluster.Kind) raftactortest.Program[*cluster.Cluster] {
 		if err != nil {
 			return nil, err
 		}
-		c := cluster.New(system, cluster.Configure(clusterName, nil, nil, remote.Configure("", 0),
+		c := cluster.New(system, cluster.Configure(clusterName, nil, nil, nil,
 			cluster.WithKinds(kinds...), provider.Configure))
 		return c, Start(c)
 	}
@@ -96,7 +96,9 @@ func start(c *cluster.Cluster, isMember bool) (err error) {
 	if isMember {
 		return startMember(c)
 	}
-	c.Remote = remote.NewRemote(c.ActorSystem, c.Config.RemoteConfig)
+	if c.Remote == nil { // newer versions create it in cluster.New
+		c.Remote = remote.NewRemote(c.ActorSystem, c.Config.RemoteConfig)
+	}
 	c.IdentityLookup = c.Config.IdentityLookup
 	c.PubSub.Start()
 	return c.Config.ClusterProvider.StartClient(c)
