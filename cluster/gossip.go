@@ -29,15 +29,29 @@ type gossipPruner struct {
 	strangers clock.Stopwatch[string]
 }
 
-// pruneGossip installs a gossipPruner, unless the process is a client, which has no gossip.
-func pruneGossip(c *cluster.Cluster, r *routing.Router) {
+// editGossip installs a gossipPruner and withdrawDepartures, unless the process is a client, which
+// has no gossip.
+func editGossip(c *cluster.Cluster, r *routing.Router) {
 	if _, isRunning := c.ActorSystem.ProcessRegistry.GetLocal(c.Gossip.GossipActorName); !isRunning {
 		return
 	}
 	pruner := &gossipPruner{cluster: c, router: r}
-	check := newGossipCheck(cluster.NewConsensusCheck, cluster.HeartbeatKey, pruner.prune)
-	c.ActorSystem.Root.Send(c.ActorSystem.NewLocalPID(c.Gossip.GossipActorName),
-		&cluster.AddConsensusCheck{ID: "raftcluster-prune", Check: &check})
+	for key, edit := range map[string]func(*cluster.GossipState){
+		cluster.HeartbeatKey: pruner.prune, cluster.GracefullyLeftKey: withdrawDepartures,
+	} {
+		check := newGossipCheck(cluster.NewConsensusCheck, key, edit)
+		c.ActorSystem.Root.Send(c.ActorSystem.NewLocalPID(c.Gossip.GossipActorName),
+			&cluster.AddConsensusCheck{ID: "raftcluster-" + key, Check: &check})
+	}
+}
+
+// withdrawDepartures deletes the announcement with which Cluster.Shutdown begins, before gossip
+// sends it. The other processes would block the member while it still has grains: they would drop
+// it from their lists, and in newer versions of Proto.Actor also reject its replies.
+func withdrawDepartures(gossip *cluster.GossipState) {
+	for _, member := range gossip.Members {
+		delete(member.GetValues(), cluster.GracefullyLeftKey)
+	}
 }
 
 // newGossipCheck returns a check that calls f after each change of a key. It exists so that the

@@ -18,10 +18,7 @@ func (p clusterProvider) StartMember(c *cluster.Cluster) error { return p.start(
 
 func (p clusterProvider) StartClient(c *cluster.Cluster) error { return p.start(c, false) }
 
-func (p clusterProvider) Shutdown(bool) error {
-	silenceGossip(p.cluster)
-	return p.Close(context.Background())
-}
+func (p clusterProvider) Shutdown(bool) error { return p.Close(context.Background()) }
 
 // An identityLookup implements [cluster.IdentityLookup]. It has no cache to maintain.
 type identityLookup struct{ *Provider }

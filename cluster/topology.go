@@ -27,7 +27,7 @@ type topology struct {
 // publishTopology updates the member list until ctx is done. It needs its own goroutine, because
 // the list calls the application's event handlers.
 func publishTopology(ctx context.Context, c *cluster.Cluster, r *routing.Router) {
-	pruneGossip(c, r)
+	editGossip(c, r)
 	t := &topology{cluster: c}
 	var published *routing.View
 	for v := r.Current(); clock.Wait(ctx, clock.Tick, v.Replaced) && !c.ActorSystem.IsStopped(); {
@@ -72,14 +72,6 @@ func (t *topology) withLingering(members cluster.Members) cluster.Members {
 	}
 	t.missing = t.missing.Next(missing)
 	return members
-}
-
-// silenceGossip keeps gossip from announcing this process's shutdown at once. The other processes
-// would block it while it still has grains, and could then not add a member to their lists without
-// dropping this one.
-func silenceGossip(c *cluster.Cluster) {
-	gossip := c.ActorSystem.NewLocalPID(c.Gossip.GossipActorName)
-	c.ActorSystem.Root.Send(gossip, &cluster.ClusterTopology{})
 }
 
 func hasExpired(s *roster.State, name string) bool {
