@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -128,6 +130,8 @@ type basket struct {
 	List    []int
 	Tree    raftactor.Map[string, int]
 	Message structpb.Struct
+	Quotas  map[int]*int
+	Limits  []*int
 }
 
 // basketKind returns accounts that copy the references of a new template into a new state. They
@@ -136,10 +140,15 @@ func basketKind(change func(*basket)) *cluster.Kind {
 	template := &basket{Map: map[string]int{}, List: make([]int, 2, 8)}
 	template.Inner.Pointer, template.Message.Fields = new(1), map[string]*structpb.Value{}
 	template.Tree.Set("tea", 1)
+	template.Quotas, template.Limits = map[int]*int{}, []*int{new(1), new(2)}
+	for k := range 40 {
+		template.Quotas[k] = new(k)
+	}
 	start := func(ctx actor.Context, b *basket) {
 		if Keep(ctx, b); b.Count == 0 {
 			b.Map, b.Inner, b.List = template.Map, template.Inner, template.List
 			b.Tree, b.Message.Fields = template.Tree, template.Message.Fields
+			b.Quotas, b.Limits = maps.Clone(template.Quotas), slices.Clone(template.Limits)
 		}
 	}
 	return kindWith("account", start, func(_ actor.Context, b *basket, text string) account {
@@ -158,6 +167,8 @@ func TestGrainsCannotChangeAPartThatTheyShare(t *testing.T) {
 		"List":    func(b *basket) { b.List[1]++ },
 		"Tree":    func(b *basket) { b.Tree.Set("jam", 1) },
 		"Fields":  func(b *basket) { b.Message.Fields["tea"] = structpb.NewBoolValue(true) },
+		"Quotas":  func(b *basket) { *b.Quotas[33]++ },
+		"Limits":  func(b *basket) { *b.Limits[1]++ },
 	} {
 		remedy := "the field " + field + " of the state refers to memory"
 		t.Run(field+" while both are active", func(t *testing.T) {
