@@ -14,6 +14,9 @@ import (
 // once, in Init or for actor.Started. It loads the state, or sets it to zero for a new grain. A
 // grain without a state passes new(struct{}), because a turn without Keep is discarded.
 //
+// Only that variable is saved. A turn is discarded if it changes a different one instead, because
+// the grain has replaced its pointer, or has passed a copy, as a method with a value receiver does.
+//
 // Each grain needs its own variable, and its own copy of each map, slice or pointer that it
 // changes. Keep fails if a different active grain keeps the variable. A pool may reuse the variable
 // from Terminate or actor.Stopping on.

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"reflect"
 	"runtime/debug"
 	"strings"
 	"sync"
@@ -32,6 +33,10 @@ func editableIn(info *debug.BuildInfo) map[string]bool {
 // isOfProgram reports whether the programmer can edit a package, and so can tag the fields of its
 // types. The path is empty for a type without a name.
 func isOfProgram(pkgPath string) bool { return isEditable(pkgPath, EditableModules()) }
+
+// IsOfProgram reports whether a type has no name, or belongs to a package that the programmer can
+// edit.
+func IsOfProgram(t reflect.Type) bool { return isOfProgram(t.PkgPath()) }
 
 func isEditable(pkgPath string, modules map[string]bool) bool {
 	path := strings.TrimSuffix(pkgPath, "_test")
