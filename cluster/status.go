@@ -114,7 +114,7 @@ func (p *Provider) status(ctx context.Context, grains hosting.Checkup) Status {
 		s.Processes = append(s.Processes, status)
 	}
 	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options),
-		grains.Problems(),
+		grains.Problems(), p.router.Losses.Problems(),
 		v.Copies.Problems(len(p.options.founders())))
 	s.Notes = slices.Concat(p.ownNotes(ctx), v.Copies.Notes())
 	return s

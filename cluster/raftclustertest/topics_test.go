@@ -334,7 +334,7 @@ func TestATopicDeliversAtMostOnceAtAGracefulStop(t *testing.T) {
 	var count atomic.Int64
 	slow := func(ctx actor.Context) {
 		if m, ok := ctx.Message().(*wrapperspb.Int64Value); ok {
-			time.Sleep(50 * time.Millisecond)
+			time.Sleep(200 * time.Millisecond) // all messages take twice DrainTimeout
 			count.Add(1)
 			key := fmt.Sprint(m.Value, " to ", cluster.GetClusterIdentity(ctx).Identity)
 			if _, isRepeated := deliveries.LoadOrStore(key, true); isRepeated {

@@ -35,6 +35,13 @@ type Router struct {
 	latest      atomic.Pointer[View]
 	// Closed is closed when no newer view will come.
 	Closed <-chan struct{}
+
+	// Losses covers all couriers of this process.
+	Losses *Losses
+	// actors delivers to the subscribed actors of this process.
+	actors *Courier
+	// reporting contains the topics for which reportStopped waits.
+	reporting sync.Map
 }
 
 // NewRouter returns a router with the view of an empty state. The caller closes closed when it will
@@ -43,10 +50,21 @@ func NewRouter(system *actor.ActorSystem, closed <-chan struct{}) *Router {
 	r := &Router{
 		System: system, Plain: actor.NewRootContext(system, nil),
 		prefix: routerPrefix + system.ID + "/", Closed: closed,
+		Losses: &Losses{logger: system.Logger()},
 	}
+	r.actors = r.newCourier(r.postToActor)
 	r.latest.Store((&View{}).Next(&roster.State{}))
 	system.EventStream.Subscribe(r.onEvent)
 	return r
+}
+
+func (r *Router) isClosed() bool {
+	select {
+	case <-r.Closed:
+		return true
+	default:
+		return false
+	}
 }
 
 // Current returns the newest view.

@@ -3,6 +3,7 @@ package routing
 import (
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 )
@@ -27,6 +28,17 @@ func (r *Router) NewSender(t Timing) *Sender {
 	name := strconv.AppendUint(append(make([]byte, 0, 96), r.prefix...), r.lastID.Add(1), 36)
 	s.PID, _ = r.System.ProcessRegistry.Add(s, string(t.AppendTo(name)))
 	return s
+}
+
+// await returns the reply, or nil after the timeout. The reply stays in Replies.
+func (s *Sender) await(timeout <-chan time.Time) any {
+	select {
+	case reply := <-s.Replies:
+		s.SendUserMessage(nil, reply)
+		return reply
+	case <-timeout:
+		return nil
+	}
 }
 
 // Close removes the sender from its actor system, and notifies its watchers.
