@@ -25,6 +25,7 @@ import (
 
 	"example.com/raftactor"
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/topics"
 	"example.com/raftactor/internal/harness/sampletest"
 	raftremote "example.com/raftactor/remote"
 	"example.com/raftactor/remote/certs"
@@ -228,6 +229,37 @@ func TestAMessageOfANewerProgramFailsOnlyItsCall(t *testing.T) {
 	if err := client.knockAtDoor(wrapperspb.String("open")); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestASubscribedGrainGetsTheMessagesWhoseTypesItsProgramKnows(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	t.Parallel()
+	c, got := newSecureCluster(t), make(chan string, 2)
+	reader := cluster.NewKind("reader", actor.PropsFromFunc(func(ctx actor.Context) {
+		if m, ok := ctx.Message().(*wrapperspb.StringValue); ok {
+			got <- m.Value
+		}
+	}))
+	configure(t, c.founder, cluster.WithKinds(reader), withRemoting(nil)).StartMember()
+	newer := configure(t, c.client, withRemoting(nil))
+	newer.StartClient()
+	courier := newer.provider.router.NewGrainCourier(ownerOf)
+	defer courier.Close(0)
+	courier.Deliver([]topics.Subscription{{Sort: topics.Grain, Scope: "reader", Name: "a"}},
+		&cluster.PubSubBatch{Envelopes: []proto.Message{
+			wrapperspb.String("before"), couponMessage(), wrapperspb.String("after"),
+		}})
+	for _, want := range []string{"before", "after"} {
+		select {
+		case text := <-got:
+			if text != want {
+				t.Errorf("got %q, want %q", text, want)
+			}
+		case <-time.After(patience):
+			t.Fatalf("got no message, want %q", want)
+		}
+	}
+	newer.awaitProblem(t, "lacks the type")
 }
 
 // The cluster's Shutdown closes the shared port, but the value needs its connections to leave.
