@@ -165,6 +165,7 @@ const (
 	Problem_SKIPPING             = raftpb.Problem_SKIPPING
 	Problem_DRAINED              = raftpb.Problem_DRAINED
 	Problem_DELETING             = raftpb.Problem_DELETING
+	Problem_GRAINS_UNAVAILABLE   = raftpb.Problem_GRAINS_UNAVAILABLE
 )
 
 // MemberInfo_State is the leader's replication state for the member in a [MemberInfo]: probing its

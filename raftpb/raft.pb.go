@@ -591,6 +591,8 @@ const (
 	Problem_DELETING Problem_Kind = 51
 	// Only a member of 0.12 reports this: it runs in memory, and its peers remember its disk.
 	Problem_DISK_MISSING Problem_Kind = 52
+	// The member of a cluster's group works, but its process cannot run or call grains.
+	Problem_GRAINS_UNAVAILABLE Problem_Kind = 53
 )
 
 // Enum value maps for Problem_Kind.
@@ -630,6 +632,7 @@ var (
 		50: "DRAINED",
 		51: "DELETING",
 		52: "DISK_MISSING",
+		53: "GRAINS_UNAVAILABLE",
 	}
 	Problem_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":     0,
@@ -666,6 +669,7 @@ var (
 		"DRAINED":              50,
 		"DELETING":             51,
 		"DISK_MISSING":         52,
+		"GRAINS_UNAVAILABLE":   53,
 	}
 )
 
@@ -4421,7 +4425,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\rleader_change\x18\x05 \x01(\v2 .raftactor.v1.Event.LeaderChangeR\fleaderChange\x1a:\n" +
 	"\fLeaderChange\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\x04R\x06leader\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\xd5\a\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xed\a\n" +
 	"\aProblem\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.raftactor.v1.Problem.KindR\x04kind\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\x04R\x06member\x12\x16\n" +
@@ -4432,7 +4436,7 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\x0eawaited_import\x18\x04 \x01(\v2#.raftactor.v1.Problem.AwaitedImportR\rawaitedImport\x1a_\n" +
 	"\rAwaitedImport\x124\n" +
 	"\bfounders\x18\x01 \x03(\v2\x18.raftactor.v1.MemberInfoR\bfounders\x12\x18\n" +
-	"\arunning\x18\x02 \x01(\bR\arunning\"\xe3\x04\n" +
+	"\arunning\x18\x02 \x01(\bR\arunning\"\xfb\x04\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSTOPPED\x10\x01\x12\v\n" +
@@ -4471,7 +4475,8 @@ const file_actor_raft_proto_rawDesc = "" +
 	"\bSKIPPING\x10)\x12\v\n" +
 	"\aDRAINED\x102\x12\f\n" +
 	"\bDELETING\x103\x12\x10\n" +
-	"\fDISK_MISSING\x104\"\x94\x01\n" +
+	"\fDISK_MISSING\x104\x12\x16\n" +
+	"\x12GRAINS_UNAVAILABLE\x105\"\x94\x01\n" +
 	"\x10SnapshotTransfer\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\x04R\x02to\x12\x14\n" +

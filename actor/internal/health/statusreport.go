@@ -3,6 +3,7 @@ package health
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"example.com/raftactor/actor/internal/applyqueue"
@@ -13,6 +14,7 @@ import (
 	"example.com/raftactor/actor/internal/divergence"
 	"example.com/raftactor/actor/internal/peers"
 	"example.com/raftactor/actor/internal/subscribe"
+	"example.com/raftactor/internal/observe/raftstatus"
 	"example.com/raftactor/internal/platform/persystem"
 	"example.com/raftactor/raftpb"
 )
@@ -88,8 +90,23 @@ func (r *statusReporter) status() *raftpb.Status {
 		s.Problems = append(s.Problems, r.Keeper.Problems(s)...)
 		s.Notes = append(s.Notes, r.Keeper.Notes()...)
 	}
+	r.addGrainReport(s)
 	s.Problems = append(withCauses(s.Problems), handlerProblems(q)...)
 	return s
+}
+
+// addGrainReport adds what a cluster of grains reports about this process. If the member is not
+// ready, the faults would only repeat its problems, because the lease depends on the member.
+func (r *statusReporter) addGrainReport(s *raftpb.Status) {
+	report := persystem.GrainReportOf(r.System, r.Config.Group)
+	if len(report.Faults) > 0 && raftstatus.IsReady(s) {
+		s.Problems = append(s.Problems, core.NewProblem(raftpb.Problem_GRAINS_UNAVAILABLE, 0, "%s",
+			strings.Join(report.Faults, "; ")))
+	}
+	s.Notes = append(s.Notes, report.Notes...)
+	if s.Role == raftpb.Status_LEADER {
+		s.Notes = append(s.Notes, report.SharedNotes...)
+	}
 }
 
 // versionNotes returns the status note about an unused version. Groups that the library manages for
