@@ -86,11 +86,16 @@ func (r *Reach) round(ctx context.Context, v *View) {
 	}
 	probes.Wait()
 	isContacted := r.Router.isContacted.Swap(false)
-	if isContacted || isHeard.Load() || !r.isUnheard(ctx, r.Witnesses(v.State)) {
-		r.misses.Store(0)
-	} else {
+	if !isContacted && !isHeard.Load() && r.isUnheard(ctx, r.Witnesses(v.State)) {
 		r.misses.Add(1)
+		return
 	}
+	if r.IsCutOff() { // the probes that were missed meanwhile say nothing about the peers
+		for _, p := range peers {
+			p.missedProbes.Store(min(p.missedProbes.Load(), 1))
+		}
+	}
+	r.misses.Store(0)
 }
 
 // Confirm probes the witnesses (the other processes with a lease), and reports whether remoting
