@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/hosting"
 )
 
 // An adminGroup implements [admin.Group] by forwarding to the provider's current member.
@@ -51,7 +52,8 @@ func (a adminGroup) Health(ctx context.Context) error {
 	switch {
 	case cause != nil, errors.Is(err, raft.ErrNotReady):
 	case !p.isReady():
-		cause = errors.New(strings.Join(p.ownProblems(ctx), "; "))
+		problems := append(p.ownProblems(ctx), p.localProblems(ctx, hosting.Checkup{})...)
+		cause = errors.New(strings.Join(problems, "; "))
 	case p.isMember():
 		cause = p.checkVoters(ctx)
 	}

@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	raft "example.com/raftactor/actor"
+	"example.com/raftactor/cluster/internal/hosting"
+	"example.com/raftactor/cluster/internal/routing"
 	"example.com/raftactor/cluster/internal/voters"
 	"example.com/raftactor/internal/observe/raftstatus"
 )
@@ -14,7 +17,9 @@ import (
 var errUnconfigured = errors.New("the provider has no cluster: pass Provider.Configure to " +
 	"cluster.Configure")
 
-// ownProblems returns the problems of this process and of the raft group.
+const noLease = "this process has no lease, so it runs no grains"
+
+// ownProblems returns the problems of this process's lease and remoting, and of the raft group.
 func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 	switch {
 	case !p.isOpen(), p.openFailure.Load() != nil:
@@ -25,27 +30,46 @@ func (p *Provider) ownProblems(ctx context.Context) (problems []string) {
 		return []string{fmt.Sprintf("no member of cluster %q has answered at %s",
 			p.cluster.Config.Name, strings.Join(p.options.contacts(), ", "))}
 	case !p.isReady() && !p.reach.IsCutOff():
-		problems = append(problems, "this process has no lease, so it runs no grains")
-	}
-	if d := p.decision.Load(); d != nil && d.Problem != "" {
-		problems = append(problems, d.Problem)
+		problems = append(problems, noLease)
 	}
 	problems = append(problems, p.reach.Problems()...)
-	if p.copies != nil {
-		problems = append(problems, p.copies.Problems(ctx)...)
-	}
 	status, err := p.group().Status(ctx)
 	if err != nil {
 		return append(problems, err.Error())
 	}
 	for _, problem := range raftstatus.Causes(status.Problems) {
-		problems = append(problems, fmt.Sprintf("%v: %s", problem.Kind, problem.Detail))
+		if problem.Kind != raft.Problem_GRAINS_UNAVAILABLE { // it repeats the provider's problems
+			problems = append(problems, fmt.Sprintf("%v: %s", problem.Kind, problem.Detail))
+		}
 	}
 	return problems
 }
 
-// ownNotes returns the status notes about the zones of the raft group's voters.
-func (p *Provider) ownNotes(ctx context.Context) []string {
+// localProblems returns the problems of this process's bootstrap, replicas, grains and topics.
+func (p *Provider) localProblems(ctx context.Context, grains hosting.Checkup) (problems []string) {
+	if p.isOpen() && p.running.Err() == nil {
+		if d := p.decision.Load(); d != nil && d.Problem != "" {
+			problems = append(problems, d.Problem)
+		}
+		if p.copies != nil {
+			problems = append(problems, p.copies.Problems(ctx)...)
+		}
+	}
+	return slices.Concat(problems, grains.Problems(), p.router.Losses.Problems())
+}
+
+// sharedProblems returns the cluster-wide problems, which every process sees.
+func (p *Provider) sharedProblems(v *routing.View, layout Status) []string {
+	return append(layout.placementProblems(p.options),
+		v.Copies.Problems(len(p.options.founders()))...)
+}
+
+// clusterNotes returns the notes about the zones of the raft group's voters and of the partitions.
+func (p *Provider) clusterNotes(ctx context.Context, v *routing.View) []string {
+	return append(p.voterNotes(ctx), v.Copies.Notes()...)
+}
+
+func (p *Provider) voterNotes(ctx context.Context) []string {
 	if !p.isOpen() || p.openFailure.Load() != nil {
 		return nil
 	}
@@ -56,7 +80,7 @@ func (p *Provider) ownNotes(ctx context.Context) []string {
 	return voters.ZoneNotes(p.router, status)
 }
 
-// placementProblems returns the cluster-wide problems, which every process sees.
+// placementProblems returns the problems of the processes and the shards.
 func (s Status) placementProblems(o Options) (problems []string) {
 	isTaken := map[string]bool{}
 	for _, p := range s.Processes {

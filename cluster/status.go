@@ -8,6 +8,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/hosting"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/cluster/internal/routing"
 )
 
 // A Status is the cluster as one process sees it.
@@ -82,10 +83,19 @@ func (p *Provider) Status(ctx context.Context) Status {
 
 func (p *Provider) status(ctx context.Context, grains hosting.Checkup) Status {
 	v := p.router.Current()
-	held := p.activator.NewestLease()
-	s := Status{Grains: p.countGrains(), Partitions: partitionsIn(v.Copies)}
+	s := p.layout(v)
+	s.Grains, s.Partitions = p.countGrains(), partitionsIn(v.Copies)
 	s.StoredBytes, s.StoredBytesMax = p.durable.Stored()
 	s.ScratchBytes = p.durable.ScratchBytes()
+	s.Problems = slices.Concat(p.ownProblems(ctx), p.localProblems(ctx, grains),
+		p.sharedProblems(v, s))
+	s.Notes = p.clusterNotes(ctx, v)
+	return s
+}
+
+// layout returns a status that lists only the processes and the kinds.
+func (p *Provider) layout(v *routing.View) (s Status) {
+	held := p.activator.NewestLease()
 	owned := map[roster.Epoch]int{}
 	for _, name := range slices.Sorted(maps.Keys(v.Shards)) {
 		kind := KindStatus{Name: name, Shards: roster.ShardCount}
@@ -113,10 +123,6 @@ func (p *Provider) status(ctx context.Context, grains hosting.Checkup) Status {
 		}
 		s.Processes = append(s.Processes, status)
 	}
-	s.Problems = slices.Concat(p.ownProblems(ctx), s.placementProblems(p.options),
-		grains.Problems(), p.router.Losses.Problems(),
-		v.Copies.Problems(len(p.options.founders())))
-	s.Notes = slices.Concat(p.ownNotes(ctx), v.Copies.Notes())
 	return s
 }
 
