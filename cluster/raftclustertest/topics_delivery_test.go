@@ -257,6 +257,30 @@ func TestSubscribersKeepTheirOrderAndTheirMessagesInARollingRestart(t *testing.T
 	})
 }
 
+func TestATopicAnswersEachOfTheBatchesThatItJoins(t *testing.T) {
+	t.Parallel()
+	raftactortest.Run(t, 1, withKinds(), func(t *testing.T, f *fleet) {
+		const count = 200
+		var got journal
+		c := f.Process(1).App()
+		subscribeActor(t, c, "reader", got.receiver(atOnce))
+		topic := c.Get("news", cluster.TopicActorKind)
+		var awaits []func() error
+		for k := range int64(count) {
+			batch := &cluster.PubSubBatch{Envelopes: []proto.Message{wrapperspb.Int64(k)}}
+			awaits = append(awaits, c.ActorSystem.Root.RequestFuture(topic, batch, time.Minute).Wait)
+		}
+		c.ActorSystem.Root.Poison(topic)
+		for _, await := range awaits {
+			if err := await(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(time.Second)
+		got.expect(t, "reader", count)
+	})
+}
+
 func TestAnActorDoesNotInheritTheBacklogOfItsName(t *testing.T) {
 	t.Parallel()
 	raftactortest.Run(t, 1, withKinds(), func(t *testing.T, f *fleet) {

@@ -27,8 +27,8 @@ import (
 const (
 	// backlogMessagesMax and backlogBytesMax bound the messages that a subscriber has not handled.
 	backlogMessagesMax, backlogBytesMax = 1 << 16, 64 << 20
-	// joinedBytesMax keeps a joined batch far below the size of a frame of remoting.
-	joinedBytesMax = 1 << 20
+	// JoinedBytesMax keeps a joined batch far below the size of a frame of remoting.
+	JoinedBytesMax = 1 << 20
 	// answerWait is how long a lane waits for an answer before it posts the next batch.
 	answerWait = 100 * time.Millisecond
 	// reminderPause is the silence after which a lane posts an empty batch. An answer may be lost,
@@ -92,18 +92,23 @@ func (r *Router) newCourier(post postFunc) *Courier {
 }
 
 // Deliver queues a batch for subscribers, and returns at once. A subscriber whose backlog is full
-// misses the batch, which the router's [Losses] report.
+// misses the batch, which the router's [Losses] report. The caller must not change the batch later.
 func (c *Courier) Deliver(subscribers []topics.Subscription, published *cluster.PubSubBatch) {
 	if len(subscribers) == 0 || len(published.Envelopes) == 0 {
 		return
 	}
-	b := batch{slices.Clone(published.Envelopes), volume{count: len(published.Envelopes)}}
-	for _, message := range b.messages {
-		b.bytes += proto.Size(message)
-	}
+	b := batch{published.Envelopes, volume{len(published.Envelopes), SizeOf(published.Envelopes)}}
 	for _, s := range c.enqueue(subscribers, b) {
 		c.router.Losses.record(s, b.count, errBacklog)
 	}
+}
+
+// SizeOf returns the number of bytes that messages have on the wire.
+func SizeOf(messages []proto.Message) (bytes int) {
+	for _, message := range messages {
+		bytes += proto.Size(message)
+	}
+	return bytes
 }
 
 // Close waits until all queued messages are in their subscribers' mailboxes. After the timeout, it
@@ -183,7 +188,7 @@ func (c *Courier) take(l *lane, finished volume) (batches []batch, isOver bool) 
 	}
 	count, bytes := 0, 0
 	for _, b := range l.queued {
-		if bytes += b.bytes; count > 0 && bytes > joinedBytesMax {
+		if bytes += b.bytes; count > 0 && bytes > JoinedBytesMax {
 			break
 		}
 		count++
