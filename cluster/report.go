@@ -29,7 +29,7 @@ const (
 // A reporter supplies the [persystem.GrainReport] of a member.
 type reporter struct {
 	*Provider
-	// notes is the report without its faults, or nil. Notes take too long to compute for each status.
+	// notes is the report without its faults, or nil. Notes cost too much for each status.
 	notes atomic.Pointer[persystem.GrainReport]
 }
 

@@ -93,7 +93,8 @@ func (t *topic) canRun(s topics.Subscription) bool {
 		if !t.hasWarned {
 			t.hasWarned = true
 			p.logger.Warn("a subscriber's kind has become durable: unsubscribe it",
-				"topic", s.Topic, "kind", s.Scope, "identity", s.Name, "error", errDurableSubscriber)
+				"topic", s.Topic, "kind", s.Scope, "identity", s.Name,
+				"error", errDurableSubscriber)
 		}
 		return false
 	}

@@ -180,7 +180,8 @@ func TestTheBacklogOfASubscriberIsBoundedAndItsLossesAreReported(t *testing.T) {
 			var got journal
 			var resumed chan struct{}
 			hanging := got.receiver(func() { <-resumed })
-			raftactortest.Run(t, 1, withKinds(kindOf("reader", hanging)), func(t *testing.T, f *fleet) {
+			program := withKinds(kindOf("reader", hanging))
+			raftactortest.Run(t, 1, program, func(t *testing.T, f *fleet) {
 				resumed = make(chan struct{})
 				c := f.Process(1).App()
 				subscribe(t, c, hanging)
@@ -190,7 +191,8 @@ func TestTheBacklogOfASubscriberIsBoundedAndItsLossesAreReported(t *testing.T) {
 					time.Sleep(10 * time.Second)
 				}
 				got.expect(t, "fast", limit+size)
-				want := fmt.Sprintf(`%d messages of topics, most recently the %s "hanging"`, size, name)
+				want := fmt.Sprintf(`%d messages of topics, most recently the %s "hanging"`,
+					size, name)
 				if losses := fmt.Sprint(lossesOf(t, f)); !strings.Contains(losses, want) {
 					t.Errorf("got the problems %s, want %q", losses, want)
 				}
@@ -268,7 +270,8 @@ func TestATopicAnswersEachOfTheBatchesThatItJoins(t *testing.T) {
 		var awaits []func() error
 		for k := range int64(count) {
 			batch := &cluster.PubSubBatch{Envelopes: []proto.Message{wrapperspb.Int64(k)}}
-			awaits = append(awaits, c.ActorSystem.Root.RequestFuture(topic, batch, time.Minute).Wait)
+			reply := c.ActorSystem.Root.RequestFuture(topic, batch, time.Minute)
+			awaits = append(awaits, reply.Wait)
 		}
 		c.ActorSystem.Root.Poison(topic)
 		for _, await := range awaits {
