@@ -27,10 +27,11 @@ import (
 // is being written, the Map first copies the entry, or has the snapshot encode it. So keep each
 // entry small.
 //
-// Refer to entries by their keys. If an entry shares a pointer or a map with a second place, such
-// as an index or another entry, snapshots preserve the sharing, but commands wait while that entry
-// is encoded. To find such sharing, a snapshot first visits the entries that commands have used
-// since the last one, if they can contain pointers or maps. Commands wait for that, too.
+// Refer to entries by their keys. If an entry shares a pointer, a map or a slice with a second
+// place, such as an index or another entry, snapshots preserve the sharing, but commands wait while
+// that entry is encoded. To find such sharing, a snapshot first visits the entries that commands
+// have used since the last one, if they can contain one of these. Commands wait for that, too.
+// Slices that thousands of entries share count as constants, and are restored as copies.
 //
 // Commands wait for the whole Map if many entries share something, if the state's type suggests
 // sharing, or if a field with the tag raftactor:"cache" can point into the entries. [Open] logs a

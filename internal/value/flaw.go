@@ -2,6 +2,7 @@ package value
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"reflect"
 	"sync/atomic"
@@ -25,6 +26,16 @@ type flaws struct {
 	isRestoredStrict atomic.Pointer[bool]
 	// last is the flaw of the last snapshot, or of its trial.
 	last atomic.Pointer[error]
+	// splitNote is set once a snapshot has separated slices: see [codec.Image.SplitSlices].
+	splitNote atomic.Pointer[string]
+}
+
+// notes is Notes of hooks.Machine.
+func (f *flaws) notes() []string {
+	if note := f.splitNote.Load(); note != nil {
+		return []string{*note}
+	}
+	return nil
 }
 
 // refusesFlaws reports whether the state is new.
@@ -57,6 +68,11 @@ func (i inspectedImage) WriteTo(w io.Writer) (int64, error) {
 	written, err := i.Image.WriteTo(w)
 	if err != nil {
 		return written, err
+	}
+	if t := i.SplitSlices(); t != nil {
+		i.flaws.splitNote.Store(new(fmt.Sprintf("so many entries of Maps share a %v that snapshots "+
+			"give each entry its own copy: never change such a slice in place, or store it in one "+
+			"entry, and its key in the others", t)))
 	}
 	flaw := i.Flaw()
 	if i.isStrict {

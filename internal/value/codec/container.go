@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,7 +14,8 @@ import (
 )
 
 // A container is a type of another module that hides the program's values, like an ordered map. Its
-// elements are the values of the program's types within it, and the values in its empty interfaces.
+// elements are the values of the program's types within it, the values in its empty interfaces, and
+// the pointers, maps and times of its type arguments.
 //
 // A fingerprint compares a container by its encoding, which does not show what that encoding omits.
 // Nor can it compare the memory, because a tree may come back in a different shape, and a buffer
@@ -22,7 +24,8 @@ import (
 
 // hiding describes what the values of a type may hide from a fingerprint.
 type hiding struct {
-	isContainer bool
+	// elements is nil unless the type is a container.
+	elements []*schema.Plan
 	// hasContainers and hasTimeKeys are true if a value may contain a container, or a map with a time
 	// in its keys. hasReferences is true if the elements of a container may have pointers or maps.
 	hasContainers, hasTimeKeys, hasReferences bool
@@ -36,8 +39,8 @@ func hidingOf(p *schema.Plan) *hiding { return hidings.Of(p, newHiding) }
 
 func newHiding(p *schema.Plan) *hiding {
 	h := &hiding{
-		isContainer: len(schema.ElementTypes(p)) > 0,
-		typeFlaw:    sync.OnceValue(func() error { return schema.TypeFlaw(p.Type, "state") }),
+		elements: schema.ElementTypes(p),
+		typeFlaw: sync.OnceValue(func() error { return schema.TypeFlaw(p.Type, "state") }),
 	}
 	p.AnyPart(func(part *schema.Plan) bool {
 		for _, element := range schema.ElementTypes(part) {
@@ -75,7 +78,7 @@ func (s *reached) isShareable() bool {
 	if p.Kind == reflect.Map {
 		return s.Value.Len() > 0
 	}
-	return !s.Value.IsNil() && (!p.IsValuePointer() || hidingOf(p.Elem).isContainer)
+	return !s.Value.IsNil() && (!p.IsValuePointer() || hidingOf(p.Elem).elements != nil)
 }
 
 // An exploration visits the parts of a value, including those within containers. It follows each
@@ -95,7 +98,9 @@ func explore(root schema.Typed, visit func(*reached)) {
 	var s reached
 	for len(x.pending) > 0 {
 		s, x.pending = x.pending[len(x.pending)-1], x.pending[:len(x.pending)-1]
-		if s.isElement = s.isInternal && s.Plan.IsElement() && !holdsNode(s.Value); s.isElement {
+		s.isElement = s.isInternal && !holdsNode(s.Value) &&
+			(s.Plan.IsElement() || slices.Contains(hidingOf(s.container).elements, s.Plan))
+		if s.isElement {
 			s.isInternal = false
 		}
 		visit(&s)
@@ -125,7 +130,7 @@ func (x *exploration) descend(s reached) {
 	}
 	switch {
 	case s.isInternal:
-	case hidingOf(p).isContainer:
+	case hidingOf(p).elements != nil:
 		s.container, s.isInternal = p, true
 	case p.Anatomy().Nature != schema.NatureParts:
 		return

@@ -29,6 +29,10 @@ func (m *Image) Flaw() error {
 	return hidingOf(m.plan).typeFlaw()
 }
 
+// SplitSlices returns nil, or the type of slices that a restore separates although only few entries
+// share each. That is no flaw, because such slices usually never change.
+func (m *Image) SplitSlices() reflect.Type { return m.sharing.SplitSlices }
+
 // flaws records the first flaw in the value of a state. It is safe for concurrent use.
 type flaws struct{ first atomic.Pointer[error] }
 

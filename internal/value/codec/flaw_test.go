@@ -151,10 +151,14 @@ func TestAContainerThatChangesItsElementsIsAFlaw(t *testing.T) {
 		},
 		"as a map[string]interface {}": {foreign.StackOf[any](struct{ Name string }{"tea"})},
 		"as a string":                  {foreign.StackOf[any](time.Unix(0, 0).UTC())},
-		"comes back changed":           {box(foreign.StackOf(stocked{"tea", 100}))},
+		"comes back changed": {
+			box(foreign.StackOf(stocked{"tea", 100})), foreign.StackOf(time.Time{}.In(berlin(t))),
+		},
 		"": {
 			foreign.StackOf[any]("a", 7.5, true, nil, []any{"b"}),
 			foreign.StackOf[any]("a", 7).Popped(),
+			foreign.StackOf(time.Now(), time.Now().In(berlin(t))),
+			foreign.StackOf(map[string]any{"a": 1.5}, map[string]any{}),
 			foreign.StackOf(article{Name: "Tea", lower: "tea"}, article{Name: "rum"}).Popped(),
 			new(foreign.Ordered[string, amount]).With("a", amount{5}),
 		},
@@ -169,7 +173,7 @@ func TestAReferenceThatAContainerSplitsIsAFlaw(t *testing.T) {
 	}
 	now, tags := time.Unix(0, 0).UTC(), map[string]bool{"hot": true}
 	tea, rum := &article{Name: "tea", Tags: tags, Added: &now}, &article{Name: "rum", Added: &now}
-	all := foreign.StackOf(tea, rum)
+	all, count := foreign.StackOf(tea, rum), new(7)
 	checkFlaws(t, map[string][]any{
 		"is also outside of it": {
 			&shop{All: all, Best: tea},
@@ -177,10 +181,14 @@ func TestAReferenceThatAContainerSplitsIsAFlaw(t *testing.T) {
 			&shop{All: all, Sold: foreign.StackOf(rum)},
 			&shop{All: all, ByName: tableOf(map[string]*article{"tea": tea})},
 		},
-		"share a pointer or a map": {&shop{All: foreign.StackOf(tea, tea)}},
+		"share a pointer or a map": {
+			&shop{All: foreign.StackOf(tea, tea)}, foreign.StackOf(tags, tags),
+			new(foreign.Ordered[string, *int]).With("a", count).With("b", count),
+		},
 		"": {
 			&shop{All: all, Sold: all, Best: &article{Name: "tea", Added: &now}},
 			&shop{All: foreign.StackOf(tea, tea).Popped()},
+			foreign.StackOf(&now, &now), foreign.StackOf(count, new(7)),
 			new(foreign.Ordered[string, *article]).With("tea", tea).With("rum", rum),
 		},
 	})

@@ -125,9 +125,11 @@ func (e *encoder) failedOwn(p *schema.Plan, v reflect.Value, err error) error {
 func (e *encoder) correctOwnTimes(v reflect.Value, start int) {
 	schema.WalkTimes(v, func(t *time.Time) bool {
 		if quick.HasSecondsInOffset(*t) {
-			wrong := t.AppendFormat(nil, time.RFC3339Nano)
-			right := withOffsetInMinutes(*t).AppendFormat(nil, time.RFC3339Nano)
-			e.buf = append(e.buf[:start], bytes.ReplaceAll(e.buf[start:], wrong, right)...)
+			for _, layout := range []string{time.RFC3339Nano, time.RFC3339} {
+				wrong := t.AppendFormat(nil, layout)
+				right := withOffsetInMinutes(*t).AppendFormat(nil, layout)
+				e.buf = append(e.buf[:start], bytes.ReplaceAll(e.buf[start:], wrong, right)...)
+			}
 			e.isCorrected = true
 		}
 		return false

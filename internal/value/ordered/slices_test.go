@@ -85,3 +85,44 @@ func TestEntriesKeepTheirSharedSlicesBesideAConstant(t *testing.T) {
 		}
 	}
 }
+
+// Two indexes store each record, whose list never changes.
+func TestVeryManyPairsOfSlicesDoNotMakeCommandsWait(t *testing.T) {
+	type record struct{ Items []string }
+	type index struct {
+		schema.Slot[Tree[int, record], *Tree[int, record]]
+	}
+	for records, wantSplit := range map[int]bool{2000: false, 9000: true} {
+		state := struct {
+			ByID, ByUser index
+			League       *league
+		}{League: newLeague(3)}
+		state.League.Top = state.League.board(1).Scores
+		byID, byUser := new(Tree[int, record]), new(Tree[int, record])
+		*schema.In(&state.ByID.Slot), *schema.In(&state.ByUser.Slot) = byID, byUser
+		for key := range records {
+			r := record{[]string{"tea"}}
+			byID.Set(key, r)
+			byUser.Set(key, r)
+		}
+		image, err := codec.Settings{}.Capture(&state, codec.OriginNew, attachNothing)
+		check(t, err)
+		var data bytes.Buffer
+		_, err = image.WriteTo(&data)
+		check(t, err)
+		if image.Release(); (image.SplitSlices() != nil) != wantSplit {
+			t.Errorf("%d records: got the split type %v", records, image.SplitSlices())
+		}
+		state.ByID, state.ByUser, state.League = index{}, index{}, nil
+		_, err = codec.Settings{}.Decode(&data, &state, false)
+		check(t, err)
+		a, _ := (*schema.In(&state.ByID.Slot)).Get(7)
+		b, _ := (*schema.In(&state.ByUser.Slot)).Get(7)
+		if isSplit := &a.Items[0] != &b.Items[0]; isSplit != wantSplit {
+			t.Errorf("%d records: the list is split: %t", records, isSplit)
+		}
+		if l := state.League; &l.Top[0] != &l.board(1).Scores[0] {
+			t.Errorf("%d records: a slice of a different type is split", records)
+		}
+	}
+}

@@ -23,6 +23,9 @@ type Sharing struct {
 	ByFields map[reflect.Type]bool
 	// Slices lists the slices that occur more than once in the parts that are encoded at once.
 	Slices []trail.MemoryID
+	// SplitSlices is nil, or the type of slices that are not kept across entries, although only few
+	// entries share each.
+	SplitSlices reflect.Type
 }
 
 // A RestoreFunc returns the copy of a value that its own methods make.

@@ -123,6 +123,7 @@ type SliceScan struct {
 
 type occurrences struct {
 	id    trail.MemoryID
+	route *Route
 	count int
 	// regions lists the regions of the occurrences, but not many more than slicePinsMax.
 	regions []region
@@ -143,7 +144,7 @@ func (s *SliceScan) Find(r *Route, v reflect.Value) []trail.MemoryID {
 }
 
 // meet records an occurrence of a value, and reports whether the pass has to visit its parts.
-func (s *SliceScan) meet(id trail.MemoryID) bool {
+func (s *SliceScan) meet(r *Route, id trail.MemoryID) bool {
 	if !s.isCounting && s.seen.add(uintptr(id.Address)) {
 		return true
 	}
@@ -153,7 +154,7 @@ func (s *SliceScan) meet(id trail.MemoryID) bool {
 		if s.suspects == nil {
 			s.suspects = map[trail.MemoryID]*occurrences{}
 		}
-		s.suspects[id] = &occurrences{id: id}
+		s.suspects[id] = &occurrences{id: id, route: r}
 		return true
 	case o == nil || !s.isCounting:
 		return o == nil
@@ -187,7 +188,7 @@ func (s *SliceScan) value(r *Route, at unsafe.Pointer, depth int) {
 	case r.Kind == reflect.Slice:
 		slice := *(*[]byte)(at)
 		data := unsafe.Pointer(unsafe.SliceData(slice))
-		if len(slice) > 0 && s.meet(trail.MemoryID{Address: data, Length: len(slice), Type: r.id}) {
+		if len(slice) > 0 && s.meet(r, trail.MemoryID{Address: data, Length: len(slice), Type: r.id}) {
 			s.elements(r, data, len(slice), depth+1)
 		}
 	case r.Kind == reflect.Array:
@@ -197,7 +198,7 @@ func (s *SliceScan) value(r *Route, at unsafe.Pointer, depth int) {
 			s.value(f.Route, unsafe.Add(at, f.offset), depth)
 		}
 	case *(*unsafe.Pointer)(at) == nil ||
-		!s.meet(trail.MemoryID{Address: *(*unsafe.Pointer)(at), Length: -1, Type: r.id}):
+		!s.meet(r, trail.MemoryID{Address: *(*unsafe.Pointer)(at), Length: -1, Type: r.id}):
 	case r.Kind == reflect.Pointer:
 		s.value(r.elem, *(*unsafe.Pointer)(at), depth+1)
 	case r.Kind == reflect.Map:

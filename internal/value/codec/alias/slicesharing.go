@@ -11,14 +11,16 @@ import (
 // The entries that share a slice with a different region are pinned, like those that share a
 // pointer: otherwise a command that takes one during a snapshot would get its own copy of the
 // slice. But commands would then wait for all the entries that share a constant, such as a list of
-// default roles, and nothing shows that a slice never changes. So a slice in many entries counts as
-// a constant, and is not kept across them.
+// default roles, or the list of a record that two indexes store. Nothing shows that a slice never
+// changes. So slices count as constants, and are not kept across entries, if too many entries share
+// slices of their type.
 
 const (
-	// sliceHoldersMax is the number of regions up to which a shared slice is always kept.
+	// sliceHoldersMax is the number of regions up to which a slice has few holders.
 	sliceHoldersMax = 16
-	// slicePinsMax limits the entries that are pinned for slices with more holders.
-	slicePinsMax = 1024
+	// fewHoldersPinsMax limits the entries that are pinned for the slices of one type that have few
+	// holders each. slicePinsMax limits those for all other slices.
+	fewHoldersPinsMax, slicePinsMax = 16384, 1024
 )
 
 // AddSlices finds the shared slices of a state, and pins or links the entries that share one with a
@@ -47,7 +49,9 @@ func (s *Sharing) AddSlices(
 	if len(s.Slices) == 0 || len(scan.scanned) == 0 {
 		return trackers
 	}
-	s.merge(&scan.frozenEntries, scan.regionsToMerge(), isExclusive)
+	var regions map[region]bool
+	regions, s.SplitSlices = scan.regionsToMerge()
+	s.merge(&scan.frozenEntries, regions, isExclusive)
 	// The labels of the state cover only what is encoded at once.
 	scan.linked, scan.entriesOf = s.Linked, s.Pinned.entriesOf
 	s.Slices = scan.Find(r, v)
@@ -55,28 +59,41 @@ func (s *Sharing) AddSlices(
 }
 
 // regionsToMerge returns the entries that share a slice with a different region, unless the slice
-// counts as a constant.
-func (s *SliceScan) regionsToMerge() map[region]bool {
-	byCount := map[int][]region{} // the holders of all slices with one number of holders
+// counts as a constant. split is the type of slices that do so although they have few holders, or
+// nil.
+func (s *SliceScan) regionsToMerge() (merged map[region]bool, split reflect.Type) {
+	// The holders of the slices with few of them by their type, and of the others by their number.
+	byType, byCount := map[*Route][]region{}, map[int][]region{}
 	for _, id := range s.repeated {
-		holders := slices.Compact(slices.Sorted(slices.Values(s.suspects[id].regions)))
-		if len(holders) > 1 {
+		o := s.suspects[id]
+		slices.Sort(o.regions)
+		switch holders := slices.Compact(o.regions); {
+		case len(holders) > sliceHoldersMax:
 			byCount[len(holders)] = append(byCount[len(holders)], holders...)
+		case len(holders) > 1:
+			byType[o.route] = append(byType[o.route], holders...)
 		}
 	}
 	merged, pins := map[region]bool{}, 0
-	for _, count := range slices.Sorted(maps.Keys(byCount)) {
-		if count > sliceHoldersMax {
-			if pins += len(byCount[count]); pins > slicePinsMax {
-				break
-			}
-		}
-		for _, r := range byCount[count] {
+	add := func(holders []region) {
+		for _, r := range holders {
 			merged[r] = true
 		}
 	}
+	for r, holders := range byType {
+		if len(holders) <= fewHoldersPinsMax {
+			add(holders)
+		} else {
+			split = r.Type
+		}
+	}
+	for _, count := range slices.Sorted(maps.Keys(byCount)) {
+		if pins += len(byCount[count]); pins <= slicePinsMax {
+			add(byCount[count])
+		}
+	}
 	delete(merged, 0)
-	return merged
+	return merged, split
 }
 
 // merge lets some entries join the rest of the state: it pins them, or else links their

@@ -195,7 +195,7 @@ func (l lossFinder) findInMethods(t reflect.Type, path string) *loss {
 // loses.
 func (l lossFinder) findInElements(t reflect.Type, path string) (found *loss) {
 	for _, element := range ElementTypes(PlanOf(t)) {
-		if found == nil && !element.IsAny() {
+		if found == nil && element.IsElement() && !element.IsAny() {
 			found = l.find(element.Type, path+"[]")
 		}
 	}

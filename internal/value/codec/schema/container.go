@@ -23,9 +23,10 @@ func ElementTypes(p *Plan) (elements []*Plan) {
 			if slices.Contains(seen, m.Plan.Type) {
 				continue
 			}
-			if seen = append(seen, m.Plan.Type); m.Plan.IsElement() {
+			if seen = append(seen, m.Plan.Type); m.Plan.IsElement() || p.hasRiskyArgument(m.Plan) {
 				elements = append(elements, m.Plan)
-			} else {
+			}
+			if !m.Plan.IsElement() {
 				queue = append(queue, m.Plan)
 			}
 		}
@@ -33,7 +34,15 @@ func ElementTypes(p *Plan) (elements []*Plan) {
 	return elements
 }
 
-// IsElement reports whether a part of a container is an element, and not its own structure.
+// hasRiskyArgument reports whether part is a type argument of p that JSON can split or change: a
+// pointer, a map or a time. Package reflect has the arguments only in the name of the type.
+func (p *Plan) hasRiskyArgument(part *Plan) bool {
+	_, arguments, _ := strings.Cut(strings.TrimSuffix(p.Type.Name(), "]"), "[")
+	return (part.IsReference() || part.Form == FormTime) &&
+		strings.Contains(","+arguments+",", ","+part.Name+",")
+}
+
+// IsElement reports whether a type is an element in any container, and not a part of its structure.
 func (p *Plan) IsElement() bool {
 	t := PointedAt(p.Type)
 	return p.IsAny() || t.PkgPath() != "" && isOfProgram(t.PkgPath()) && !p.IsBare && t.Size() > 0
