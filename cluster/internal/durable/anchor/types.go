@@ -51,14 +51,17 @@ func leadsTo(t, state reflect.Type) bool {
 }
 
 // mayRefer assumes that a logger, a client or a context of another module does not refer to the
-// state, whatever interfaces it has.
+// state, whatever interfaces it has. If the program has declared the state's type, it assumes the
+// same of a service behind an interface, unless a method returns that type.
 func mayRefer(t, state reflect.Type, seen map[reflect.Type]bool) bool {
 	if seen[t] || t.Size() == 0 {
 		return false
 	}
 	seen[t] = true
 	switch t.Kind() {
-	case reflect.Func, reflect.Interface, reflect.UnsafePointer:
+	case reflect.Interface:
+		return !isOwn(state) || t.NumMethod() == 0 || returnsState(t, state)
+	case reflect.Func, reflect.UnsafePointer:
 		return true
 	case reflect.Pointer, reflect.Slice:
 		return leadsTo(t.Elem(), state) ||
@@ -71,6 +74,18 @@ func mayRefer(t, state reflect.Type, seen map[reflect.Type]bool) bool {
 	case reflect.Struct:
 		for field := range t.Fields() {
 			if mayRefer(field.Type, state, seen) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// returnsState reports whether a method of an interface returns something that leads to a state.
+func returnsState(t, state reflect.Type) bool {
+	for method := range t.Methods() {
+		for out := range method.Type.Outs() {
+			if leadsTo(out, state) {
 				return true
 			}
 		}

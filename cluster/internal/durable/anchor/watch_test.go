@@ -1,6 +1,7 @@
 package anchor
 
 import (
+	"io"
 	"log/slog"
 	"reflect"
 	"sync"
@@ -34,6 +35,7 @@ type grain struct {
 	now             func() time.Time
 	logger          *slog.Logger
 	anything        any
+	services        *services
 }
 
 func (*grain) Init(cluster.GrainContext) {}
@@ -43,6 +45,8 @@ type helper struct {
 	own   cart
 	state *cart
 }
+
+type services struct{ mail io.Writer }
 
 type guarded struct {
 	sync.Mutex
@@ -114,6 +118,13 @@ func TestTheFirstTurnThatWouldLoseAWriteFails(t *testing.T) {
 			start(g, keep)
 			return turns(func() { g.state.Total++; g.state = &cart{} })
 		}},
+		"a reset after a change, beside a service": {
+			errReplaced, func(g *grain, keep func(any)) []func() {
+				g.services = &services{io.Discard}
+				start(g, keep)
+				return turns(func() { g.state.Total++; g.state = &cart{} })
+			},
+		},
 		"a reset beside a callback": {errReplaced, func(g *grain, keep func(any)) []func() {
 			g.add = func(n int) { g.count += n }
 			start(g, keep)
