@@ -51,13 +51,17 @@ func (o *office) serve(_ actor.Context, count *int, text string) bool {
 	return true
 }
 
-// begin starts a call of a new grain. A call without work must succeed.
+// begin starts a call of a new grain.
 func (o *office) begin(work, timeout time.Duration) {
-	identity := fmt.Sprint(rand.Uint64())
+	o.beginAt(fmt.Sprint(rand.Uint64()), work, timeout)
+}
+
+// beginAt starts a call. A call without work must succeed.
+func (o *office) beginAt(identity string, work, timeout time.Duration) {
+	text := wrapperspb.String(fmt.Sprint(rand.Uint64(), " ", work))
 	o.calls.Go(func() {
 		began := time.Now()
-		_, err := o.caller.Request(identity, "clerk", wrapperspb.String(identity+" "+work.String()),
-			cluster.WithTimeout(timeout))
+		_, err := o.caller.Request(identity, "clerk", text, cluster.WithTimeout(timeout))
 		if work > 0 {
 			return
 		}
@@ -107,20 +111,31 @@ func TestASlowTurnThatBeginsDuringAStopDelaysOtherGrainsOnlyBriefly(t *testing.T
 func TestAStopRepeatsNoTurnOfAStreamOfSlowCalls(t *testing.T) {
 	sampletest.SkipIfQuick(t)
 	t.Parallel()
-	for name, c := range map[string]struct {
-		work, timeout time.Duration
-		hasQuickCalls bool
-	}{
-		"beside quick calls":   {8 * time.Second, time.Minute, true},
-		"with a short timeout": {3 * time.Second, callTimeout, false},
+	for name, begin := range map[string]func(*office){
+		"alone, with a short timeout": func(o *office) { o.begin(6*time.Second, 7*time.Second) },
+		"beside quick calls of new grains": func(o *office) {
+			o.begin(8*time.Second, time.Minute)
+			o.begin(0, callTimeout)
+		},
+		"beside a quick grain with a long timeout": func(o *office) {
+			o.begin(8*time.Second, time.Minute)
+			o.beginAt("quick", 0, time.Minute)
+		},
+		"beside a quick grain, with short timeouts": func(o *office) {
+			o.begin(4*time.Second, callTimeout)
+			o.beginAt("quick", 0, callTimeout)
+		},
+		"among the calls of the same grains": func(o *office) {
+			work := time.Millisecond
+			if rand.N(4) == 0 {
+				work = 8 * time.Second
+			}
+			o.beginAt(fmt.Sprint(rand.N(30)), work, time.Minute)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulateOffice(t, 1, func(o *office) {
-				stopCalls := o.repeatUntilStop(300*time.Millisecond, func() {
-					if o.begin(c.work, c.timeout); c.hasQuickCalls {
-						o.begin(0, callTimeout)
-					}
-				})
+				stopCalls := o.repeatUntilStop(300*time.Millisecond, func() { begin(o) })
 				time.Sleep(time.Second)
 				o.stop(o.leaderOf("ann"))
 				stopCalls()

@@ -29,8 +29,8 @@ import (
 // partitions of a process return together, or the calls that one of them lets run would keep the
 // others busy in turn.
 //
-// If slow calls keep coming, no attempt succeeds. A handover that is overdue therefore begins only
-// the calls that cannot wait (see defers). After 2.5 times Patience, it gives up the running turns.
+// If slow calls keep coming, no attempt succeeds: see overdue.go. After 2.5 times Patience, the
+// handover gives up the running turns.
 //
 // A running turn may itself wait for a call. That call is marked (package chain), and is not held.
 // The mark is missing if the turn calls through a pool of goroutines, so step 2 begins with a few
@@ -70,15 +70,14 @@ type handover struct {
 	extensions map[*grain]time.Time
 	// releasedAfter is the time from heldSince to the last release.
 	releasedAfter time.Duration
-	// isAlwaysSlow is true for each kind whose calls during this handover have all outlasted a hold.
-	isAlwaysSlow map[string]bool
-	isCommitted  bool
+	history       callHistory
+	isCommitted   bool
 }
 
 // holdsCalls reports whether the second step has begun. h may be nil.
 func (h *handover) holdsCalls() bool { return h != nil && !h.heldSince.IsZero() }
 
-// holdTime returns the longest duration of step 2.
+// holdTime returns the longest duration of step 2, unless the handover is overdue.
 func (s *Service) holdTime() time.Duration { return min(holdMax, s.Patience/4) }
 
 // nextReturn returns the time at which the partitions of this process that are in step 2 return to
@@ -98,18 +97,6 @@ func (pl *partitionLeader) allows(c *call) bool {
 	h := pl.handover
 	return h == nil ||
 		h.quietSince.IsZero() && (c.isMarked() || (!h.holdsCalls() || c.isReleased) && !pl.defers(c))
-}
-
-// isOverdue reports whether the handover has only as much time left as a new turn may need.
-func (pl *partitionLeader) isOverdue() bool {
-	return time.Since(pl.handover.since) > 5*pl.service.Patience/4
-}
-
-// defers reports whether an overdue handover leaves a call to the next leader. It does so while the
-// caller has the time to wait for a further attempt, or if the call would only spoil that attempt.
-func (pl *partitionLeader) defers(c *call) bool {
-	return pl.isOverdue() &&
-		(pl.timeLeft(c) > 2*holdMax || pl.handover.isAlwaysSlow[receiverOf(c.Letter).Kind])
 }
 
 // allowsFollowUps reports whether a follow-up of a grain may have its turn. h may be nil.
@@ -138,9 +125,7 @@ func (pl *partitionLeader) recordCall(t *turn) {
 	if h.holdsCalls() {
 		h.extensions[t.grain] = pl.followUpDeadline()
 	}
-	if wasSlow, isKnown := h.isAlwaysSlow[t.grain.Kind]; !t.call.isMarked() && (wasSlow || !isKnown) {
-		h.isAlwaysSlow[t.grain.Kind] = pl.isSlow(t)
-	}
+	pl.recordDuration(t)
 }
 
 // A machine is the table of a partition, and a [hooks.Yielder] for its leader.
@@ -227,15 +212,13 @@ func (pl *partitionLeader) continueHandover() bool {
 		return true
 	}
 	if pl.handover == nil {
-		pl.handover = &handover{
-			lastTurn: pl.lastTurn, since: time.Now(), isAlwaysSlow: map[string]bool{},
-		}
+		pl.handover = &handover{lastTurn: pl.lastTurn, since: time.Now(), history: newCallHistory()}
 		pl.service.Chains.Handovers.Add(1)
 		pl.service.Chains.InFirstStep.Add(1)
 		pl.pending.ClearBegan() // a planned handover must not count as a crash
 	}
 	h := pl.handover
-	lastAttempt := h.since.Add(5*pl.service.Patience/2 - pl.service.holdTime())
+	lastAttempt := h.since.Add(5*pl.service.Patience/2 - pl.holdTime())
 	if !h.holdsCalls() {
 		if time.Now().Before(lastAttempt) && pl.continueFirstStep() {
 			return false
@@ -249,7 +232,7 @@ func (pl *partitionLeader) continueHandover() bool {
 		switch {
 		case !pl.hasWorkThrough(pl.lastTurn):
 		case time.Now().Before(h.heldUntil):
-			pl.releaseCallsOfPools()
+			pl.releaseCalls()
 			return false
 		case h.heldSince.Before(lastAttempt):
 			pl.returnToFirstStep()
@@ -274,7 +257,8 @@ func (pl *partitionLeader) continueFirstStep() bool {
 		pl.scheduleCalls()
 	}
 	for _, t := range pl.turns {
-		if pl.isSlow(t) && pl.isAwaited(t, pl.lastTurn) {
+		if time.Since(t.began) >= pl.holdTime() && pl.isAwaited(t, pl.lastTurn) {
+			h.history.recordSlow(t.grain)
 			return true
 		}
 	}
@@ -285,12 +269,13 @@ func (pl *partitionLeader) continueFirstStep() bool {
 	return time.Since(h.returnedAt) < pl.service.holdTime()/2
 }
 
-// beginHold begins step 2. An attempt from the time lastAttempt on gets its whole time.
+// beginHold begins step 2. An extended attempt, or one from the time lastAttempt on, gets its whole
+// time.
 func (pl *partitionLeader) beginHold(lastAttempt time.Time) {
 	h := pl.handover
 	h.heldSince, h.heldUntil, h.lastTurn = time.Now(), pl.service.nextReturn(), pl.lastTurn
-	if !h.heldSince.Before(lastAttempt) {
-		h.heldUntil = h.heldSince.Add(pl.service.holdTime())
+	if pl.holdTime() > pl.service.holdTime() || !h.heldSince.Before(lastAttempt) {
+		h.heldUntil = h.heldSince.Add(pl.holdTime())
 	}
 	h.holding, h.endHold = context.WithCancel(context.Background())
 	h.followUpsUntil, h.extensions, h.releasedAfter = time.Time{}, map[*grain]time.Time{}, 0
@@ -310,18 +295,21 @@ func (pl *partitionLeader) returnToFirstStep() {
 	pl.scheduleCalls()
 }
 
-// releaseCallsOfPools releases the held calls that a turn may have made through a pool of
-// goroutines, if a release is due. Released calls start new turns, so the interval doubles, and the
-// second half of step 2 has no release.
-func (pl *partitionLeader) releaseCallsOfPools() {
-	h := pl.handover
+// releaseCalls releases some held calls, if that is due. In the first half of step 2, these are the
+// calls that a turn may have made through a pool of goroutines. Released calls start new turns, so
+// the interval doubles. An extended step 2 also releases the calls of quick grains once.
+func (pl *partitionLeader) releaseCalls() {
+	h, usual := pl.handover, pl.service.holdTime()
 	held := time.Since(h.heldSince)
-	if held < 2*h.releasedAfter+firstRelease || held > pl.service.holdTime()/2 {
+	isEarly := held >= 2*h.releasedAfter+firstRelease && held <= usual/2
+	if !isEarly && (held < usual || h.releasedAfter >= usual) {
 		return
 	}
 	h.releasedAfter = held
 	for _, c := range pl.calls {
-		c.isReleased = c.isReleased || c.origin == wire.Call_YIELDING_PROCESS
+		if isEarly && c.origin == wire.Call_YIELDING_PROCESS || !isEarly && pl.isOfQuickGrain(c) {
+			c.isReleased = true
+		}
 	}
 	pl.scheduleCalls()
 }
@@ -330,11 +318,6 @@ func (pl *partitionLeader) scheduleCalls() {
 	for _, c := range pl.calls {
 		pl.schedule(pl.grain(receiverOf(c.Letter)))
 	}
-}
-
-// isSlow reports whether a turn has run for longer than step 2 could wait.
-func (pl *partitionLeader) isSlow(t *turn) bool {
-	return time.Since(t.began) >= pl.service.holdTime()
 }
 
 // hasWorkThrough reports whether the handover still has to wait for a turn with a number up to
