@@ -156,3 +156,17 @@ func (e *estate) awaitSubscribers(want ...string) {
 		e.Errorf("got the subscribers %q and %v, want %q", got, err, want)
 	}
 }
+
+// The state lists the leases of the crashed processes, at addresses at which no process answers.
+func TestAQuorumServesAfterACrashOfAllProcesses(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	for _, c := range []struct{ all, restarted int }{{1, 1}, {2, 2}, {3, 2}, {5, 3}, {5, 5}} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			simulate(t, c.all, func(e *estate) {
+				e.crash(e.machines...)
+				e.start(e.machines[:c.restarted]...)
+				e.settle()
+			})
+		})
+	}
+}

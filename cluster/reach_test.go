@@ -107,3 +107,10 @@ func TestAJoinerIsListedWhileAnotherProcessLeaves(t *testing.T) {
 		}
 	}
 }
+
+func TestTheShardsOfACrashedProcessMoveIfRemotingDoesNotReachItsSuccessor(t *testing.T) {
+	simulate(t, 3, func(e *estate) {
+		e.restartHidden(e.machines[2], e.crash)
+		settle(e.T, e.running()[:2]...)
+	})
+}

@@ -10,6 +10,7 @@ import (
 
 	"example.com/raftactor/admin"
 	"example.com/raftactor/internal/harness/sampletest"
+	"example.com/raftactor/internal/harness/waittest"
 	"example.com/raftactor/internal/raftctl"
 )
 
@@ -93,5 +94,27 @@ func TestRaftctlFailsForAProcessWithDifferentPartitions(t *testing.T) {
 		o.add(o.machines[0])
 		time.Sleep(10 * time.Second)
 		o.expectStatus(1, "so it gets no replicas: correct its options.", "--all")
+	})
+}
+
+// restartHidden restarts a machine with an address at which remoting does not reach it.
+func (e *estate) restartHidden(m *machine, end func(...*machine)) {
+	end(m)
+	e.start(m)
+	m.node.isUnreachable.Store(true)
+}
+
+func TestRaftctlFailsForARestartedLeaderThatRemotingDoesNotReach(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	simulateOperator(t, func(o operator) {
+		hidden := o.machines[2]
+		o.restartHidden(hidden, o.stop)
+		waittest.Retry(o.T, func() error {
+			return o.machines[0].node.provider.group().TransferLeadership(o.Context(), 3)
+		})
+		o.expectStatus(1, "GRAINS_UNAVAILABLE", "--all", "--wait", "--timeout=20s")
+		if hidden.node.provider.activator.NewestLease() != nil {
+			o.Error("the process has had a lease")
+		}
 	})
 }

@@ -23,8 +23,8 @@ const (
 // A Decision is what a [Chooser] concludes from the answers of one round: whether the process
 // may ask for a lease, which problem to report, and whether to replace its member.
 type Decision struct {
-	AllowsLease, IsLeader bool
-	Problem               string
+	AllowsLease bool
+	Problem     string
 	// isObsolete is true if the member must discard its data and start again. If join is set, it
 	// joins the cluster at that address.
 	isObsolete bool
@@ -57,7 +57,6 @@ func (c *Chooser) decide(a answers) Decision {
 	d := Decision{
 		AllowsLease: c.ledSince != 0 && clock.Now()-c.ledSince >= c.Timeout &&
 			clock.Now() >= c.yieldsUntil,
-		IsLeader: a.own.Role == raft.Status_LEADER,
 	}
 	if rival >= 0 {
 		// The rival may have lost its quorum just now, so wait until its leases have expired.
