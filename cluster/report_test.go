@@ -118,3 +118,18 @@ func TestRaftctlFailsForARestartedLeaderThatRemotingDoesNotReach(t *testing.T) {
 		}
 	})
 }
+
+func TestRaftctlIgnoresOnlyTheGrainsOfTheProcessThatIsAboutToRestart(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	simulateOperator(t, func(o operator) {
+		hidden := o.machines[2]
+		o.restartHidden(hidden, o.stop)
+		hidden.node.awaitProblem(o.T, "remoting does not reach this process")
+		own, other := "--restarting="+hidden.Address, "--restarting="+o.machines[1].Address
+		o.expectStatus(0, "groups work", "--all", "--wait", "--timeout=20s", own)
+		o.expectStatus(0, "group works", "--group="+hidden.node.Config.Name, own)
+		o.expectStatus(1, "GRAINS_UNAVAILABLE", "--all", "--wait", "--timeout=3s", other)
+		o.crash(hidden)
+		o.expectStatus(1, "", "--all", "--wait", "--timeout=10s", own)
+	})
+}

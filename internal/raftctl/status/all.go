@@ -33,6 +33,9 @@ func (c *Show) printAll(out *print.Printer, first *dial.Processes) error {
 		if err != nil {
 			return statusReport{unready: err, describe: func() error { return err }}
 		}
+		for _, g := range groups {
+			c.excuseRestarting(g)
+		}
 		r := statusReport{groups: groups}
 		if c.Wait {
 			counted := slices.DeleteFunc(slices.Clone(groups), c.isExcepted)

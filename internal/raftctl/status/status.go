@@ -31,6 +31,8 @@ type Show struct {
 
 	goal   `embed:""`
 	Except []string `placeholder:"G" help:"With --all: these groups need not work."`
+
+	Restarting string `placeholder:"ADDRESS" help:"Ignore GRAINS_UNAVAILABLE of this process."`
 }
 
 // Help implements [kong.HelpProvider].
@@ -50,6 +52,20 @@ func (c *Show) Validate() error {
 		return errors.New("--except needs --all")
 	}
 	return cmp.Or(c.Connection.Validate(), c.prepare())
+}
+
+// excuseRestarting deletes GRAINS_UNAVAILABLE from the status of the process in --restarting. That
+// problem must not prevent the restart that cures it.
+func (c *Show) excuseRestarting(g dial.GroupStatus) {
+	if c.Restarting == "" || g.Err != nil {
+		return
+	}
+	isExcused := func(p *raft.Problem) bool { return p.Kind == raft.Problem_GRAINS_UNAVAILABLE }
+	for _, s := range g.Answers {
+		if g.Routes.To(s.Address) == c.Restarting {
+			s.Problems = slices.DeleteFunc(s.Problems, isExcused)
+		}
+	}
 }
 
 // noticeTime is how long a leader takes to notice a lost member, with the default timeouts.
@@ -107,6 +123,7 @@ func (c *Show) print(out *print.Printer, client *dial.GroupClient) error {
 			return c.reportFailure(out, err)
 		}
 		one := dial.GroupStatus{Name: c.Group, Group: g, Routes: client.Routes}
+		c.excuseRestarting(one)
 		r := statusReport{groups: []dial.GroupStatus{one}, unready: c.check(one, client.At)}
 		r.describe = func() error {
 			if c.Wait && r.unready == nil {
