@@ -241,3 +241,43 @@ func TestAWaitEndsIfTheProgramDoesNotStart(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUpgradeBeginsWithTheHostThatServesNoGrains(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	d := newHardenedDesk(t)
+	d.write(filepath.Join(d.tools, "ssh"), `#!/bin/sh
+		cd "$1" && sh -c "$2"; code=$?; cat >/dev/null; exit $code`)
+	d.write(filepath.Join(d.tools, "raftctl"), `#!/bin/sh
+		[ "$1" = status ] || exit 0
+		for host in db1 db2; do
+			[ "$(cat $host/installed)" = bad ] || continue
+			case $* in *--restarting=$host:*) ;; *) echo GRAINS_UNAVAILABLE; exit 1 ;; esac
+		done`)
+	for _, host := range []string{"db1", "db2"} {
+		for name, text := range map[string]string{
+			"installed": "bad", "installed.old": "former", "state": "echo ActiveState=active",
+		} {
+			d.put(host+"/"+name, text)
+		}
+	}
+	d.put("app", "good")
+	for _, hosts := range []string{"hosts=db1", "hosts=db1 db2"} {
+		got := d.runExample("upgrade", hosts, "backup=no")
+		if got.code == 0 || d.get("db1/installed")+d.get("db2/installed") != "badbad" {
+			t.Fatalf("%s: got\n%s\nwant no restart while a different host has the problem", hosts,
+				got.out)
+		}
+	}
+
+	d.put("db1/installed", "former")
+	d.put("db2/installed.starting", "")
+	d.succeed("upgrade", "hosts=db1 db2", "backup=no")
+	for name, want := range map[string]string{
+		"db1/installed": "good", "db2/installed": "good",
+		"db2/installed.old": "former", "db2/installed.failed": "bad",
+	} {
+		if got := d.get(name); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
