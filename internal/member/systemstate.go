@@ -16,6 +16,7 @@ import (
 // A systemState contains what the members of one actor system share.
 type systemState struct {
 	isDrained atomic.Bool
+	cutOff    *persystem.CutOff
 	balancer  balancer
 	memory    memoryWatch
 	// probeTurn is a lock that a [deletionProbe] holds during its turn.
@@ -40,6 +41,8 @@ func newSystemState(system *actor.ActorSystem) *systemState {
 	p := &systemState{observers: map[*observer]struct{}{}, registry: registry.Of(system)}
 	p.balancer.shared, p.probeTurn = p, make(chan struct{}, 1)
 	p.memory.shared = p
+	p.cutOff = persystem.CutOffOf(system)
+	p.cutOff.OnChange(p.onReluctanceChanged)
 	a := &agent{system: system, shared: p}
 	gated := delivery.GatedProcess(system, registry.AgentName, a.receive)
 	system.ProcessRegistry.Add(gated, registry.AgentName)

@@ -2,6 +2,7 @@ package persystem
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 )
@@ -31,3 +32,32 @@ func GrainReportOf(system *actor.ActorSystem, group string) GrainReport {
 	}
 	return GrainReport{}
 }
+
+// A CutOff records whether a cluster of grains finds that remoting does not reach its process. The
+// members of that process then avoid leading, because no call would reach the durable grains of
+// their partitions. It is safe for concurrent use.
+type CutOff struct {
+	isSet    atomic.Bool
+	onChange atomic.Pointer[func()]
+}
+
+var cutOffs = NewSlot[CutOff](nil)
+
+// CutOffOf returns the [CutOff] of a system.
+func CutOffOf(system *actor.ActorSystem) *CutOff { return cutOffs.Of(system) }
+
+// IsSet reports whether the process is cut off.
+func (c *CutOff) IsSet() bool { return c.isSet.Load() }
+
+// Set records whether the process is cut off.
+func (c *CutOff) Set(isCutOff bool) {
+	if c.isSet.Swap(isCutOff) == isCutOff {
+		return
+	}
+	if onChange := c.onChange.Load(); onChange != nil {
+		(*onChange)()
+	}
+}
+
+// OnChange sets the only function that Set calls after a change.
+func (c *CutOff) OnChange(f func()) { c.onChange.Store(&f) }
