@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	raft "example.com/raftactor/actor"
+	"example.com/raftactor/internal/harness/sampletest"
 	"example.com/raftactor/internal/harness/simtest"
 )
 
@@ -113,4 +114,46 @@ func TestTheShardsOfACrashedProcessMoveIfRemotingDoesNotReachItsSuccessor(t *tes
 		e.restartHidden(e.machines[2], e.crash)
 		settle(e.T, e.running()[:2]...)
 	})
+}
+
+func TestAProcessThatRemotingDoesNotReachLeadsNoGroup(t *testing.T) {
+	sampletest.SkipIfQuick(t)
+	for name, hide := range map[string]func(*estate, *machine){
+		"from its start": func(e *estate, m *machine) { e.restartHidden(m, e.stop) },
+		"later":          func(_ *estate, m *machine) { m.node.isUnreachable.Store(true) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateOperator(t, func(o operator) {
+				hidden := o.machines[2]
+				hide(o.estate, hidden)
+				time.Sleep(20 * time.Second)
+				for k := range 16 {
+					o.call(fmt.Sprint("grain", k), "add 1")
+				}
+				if got := o.countLedBy(hidden); got != 0 {
+					o.Errorf("the process leads %d groups, want none", got)
+				}
+
+				hidden.node.isUnreachable.Store(false)
+				o.awaitHealth()
+				time.Sleep(spreadTime)
+				if o.countLedBy(hidden) == 0 {
+					o.Error("the process leads no group after its recovery")
+				}
+			})
+		})
+	}
+}
+
+// countLedBy returns the number of groups that a machine leads, including the cluster's group.
+func (e *estate) countLedBy(m *machine) (count int) {
+	if s, _ := m.node.provider.group().Status(e.Context()); s.GetRole() == raft.Status_LEADER {
+		count++
+	}
+	for _, p := range e.machines[0].node.provider.router.Current().Copies.Partitions {
+		if p.System == m.System.ID {
+			count++
+		}
+	}
+	return count
 }

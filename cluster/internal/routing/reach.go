@@ -14,6 +14,7 @@ import (
 
 	"example.com/raftactor/cluster/internal/clock"
 	"example.com/raftactor/cluster/internal/roster"
+	"example.com/raftactor/internal/platform/persystem"
 )
 
 const (
@@ -45,14 +46,18 @@ type Reach struct {
 // IsCutOff reports whether remoting has stopped reaching this process.
 func (r *Reach) IsCutOff() bool { return r.misses.Load() >= missesMax }
 
-// Run probes the other processes until ctx is done.
+// Run probes the other processes until ctx is done. While this process is cut off, its Raft members
+// hand their leaderships over.
 func (r *Reach) Run(ctx context.Context) {
+	cutOff := persystem.CutOffOf(r.Router.System)
+	defer cutOff.Set(false)
 	for clock.Wait(ctx, ProbeTimeout, nil) {
 		if r.IsLed() {
 			r.round(ctx, r.Router.Current())
 		} else {
 			r.misses.Store(0)
 		}
+		cutOff.Set(r.IsCutOff())
 	}
 }
 
