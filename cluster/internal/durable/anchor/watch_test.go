@@ -114,6 +114,14 @@ func TestTheFirstTurnThatWouldLoseAWriteFails(t *testing.T) {
 			start(g, keep)
 			return turns(func() { g.state = nil })
 		}},
+		"a reset under a lock": {errReplaced, func(g *grain, keep func(any)) []func() {
+			start(g, keep)
+			return turns(func() {
+				g.mu.Lock()
+				defer g.mu.Unlock()
+				g.state = &cart{}
+			})
+		}},
 		"a reset after a change": {errReplaced, func(g *grain, keep func(any)) []func() {
 			start(g, keep)
 			return turns(func() { g.state.Total++; g.state = &cart{} })
