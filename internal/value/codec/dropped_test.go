@@ -90,10 +90,10 @@ func TestAComputedFieldAndARepetitionInASetAreNoLoss(t *testing.T) {
 		`{"Tags":[["a","b","a"],["b", "b"]]}`:  false,
 	} {
 		var stored state
-		var errMethod error
-		_, err := Settings{OnDrop: func(err error) { errMethod = err }}.
-			Decode(strings.NewReader(data), &stored, false)
+		var remarks Remarks
+		_, err := Settings{Remarks: &remarks}.Decode(strings.NewReader(data), &stored, false)
 		must(t, err)
+		errMethod := remarks.Dropped
 		errCodec := CheckDropped(jsonTranscoder{}, []byte(data), &stored)
 		if (errMethod != nil) != isDropped || (errCodec != nil) != isDropped {
 			t.Errorf("%s: got %v and %v, want errors: %t", data, errMethod, errCodec, isDropped)

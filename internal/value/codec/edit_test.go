@@ -217,14 +217,14 @@ func (a *aliasedNext) UnmarshalJSON(data []byte) error {
 func TestARollbackReportsWhatAMethodDrops(t *testing.T) {
 	for newer, isDropped := range map[aliasedNext]bool{{URL: "a"}: false, {URL: "a", Note: "paid"}: true} {
 		var got aliased
-		var warning error
+		var remarks Remarks
 		data := snapshot(t, &newer)
-		_, err := Settings{OnDrop: func(err error) { warning = err }}.Decode(bytes.NewReader(data), &got, false)
-		if must(t, err); got.URL != "a" || (warning != nil) != isDropped {
-			t.Errorf("%+v: got %+v and the warning %v", newer, got, warning)
+		_, err := Settings{Remarks: &remarks}.Decode(bytes.NewReader(data), &got, false)
+		if must(t, err); got.URL != "a" || (remarks.Dropped != nil) != isDropped {
+			t.Errorf("%+v: got %+v and the warning %v", newer, got, remarks.Dropped)
 		}
 		if err := decode(bytes.NewReader(data), &got, false); errors.Is(err, ErrUnknownField) != isDropped {
-			t.Errorf("%+v: without OnDrop, got %v", newer, err)
+			t.Errorf("%+v: without Remarks, got %v", newer, err)
 		}
 	}
 }

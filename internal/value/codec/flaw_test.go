@@ -200,10 +200,9 @@ func TestASnapshotRecordsWhetherItsFlawsAreRefused(t *testing.T) {
 			data, err := write(Settings{IsStrict: want}, state, OriginNew)
 			must(t, err)
 			must(t, show.State(io.Discard, bytes.NewReader(data.Bytes())))
-			got := false
-			s := Settings{OnStrict: func() { got = true }}
+			s := Settings{Remarks: new(Remarks)}
 			must(t, ignoring(s.Decode(bytes.NewReader(data.Bytes()), zeroLike(state), false)))
-			if got != want {
+			if got := s.Remarks.IsStrict; got != want {
 				t.Errorf("got %t from %q, want %t", got, data, want)
 			}
 		}
